@@ -57,7 +57,7 @@ if (flags['sustained-only']) process.exit();
 const peer = await measurePeer(turns, report);
 if (flags['peer-only']) process.exit();
 const policies = await measurePolicies(turns, report);
-await using muster = await startBenchCluster({ name: 'bapi', subnet: 93, members: 3, report });
+await using muster = await startBenchCluster({ name: 'bapi', members: 3, report });
 await waitUntilSettled(muster);
 await createNamespaces(await leaderTarget(muster));
 const done = { operations: 0 };

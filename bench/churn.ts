@@ -33,7 +33,6 @@ const command = `node bench/churn.ts --writes ${writes}`;
 
 await using cluster = await startBenchCluster({
   name: 'bchurn',
-  subnet: 92,
   members: 3,
   report: console.log,
 });

@@ -24,7 +24,7 @@ const steps = flags.steps.split(',');
 
 async function withSite(work: (site: Site) => Promise<void>, members = 2): Promise<void> {
   await using stack = new AsyncDisposableStack();
-  const site = await startSite(stack, { name: 'bdata', subnet: 83, members });
+  const site = await startSite(stack, { name: 'bdata', members });
   await work(site).catch(async (error: unknown) => {
     await site.cluster.printLogs();
     throw error;

@@ -32,9 +32,9 @@ interface System {
 
 await using stack = new AsyncDisposableStack();
 
-async function startSystem(name: string, subnet: number, program?: readonly string[]): Promise<System> {
+async function startSystem(name: string, program?: readonly string[]): Promise<System> {
   const cluster = stack.adopt(
-    await startTestCluster({ name, subnet, members: 2, runtime: () => program && { program } }),
+    await startTestCluster({ name, members: 2, runtime: () => program && { program } }),
     (one) => one.remove(),
   );
   await applyImage(cluster);
@@ -104,8 +104,8 @@ function formatRuns(runs: readonly number[] = []): string {
 }
 
 const systems = [
-  await startSystem('bdrift', 126),
-  await startSystem('bdrifto', 127, [`${previous}/build/bin/musterd`]),
+  await startSystem('bdrift'),
+  await startSystem('bdrifto', [`${previous}/build/bin/musterd`]),
 ] as const;
 // The work that follows a start has ended by then.
 await delay(60_000);

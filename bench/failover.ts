@@ -31,7 +31,6 @@ interface Round {
 const values = readFlags({ rounds: { type: 'string', default: '20' }, out: { type: 'string' } });
 await using cluster = await startBenchCluster({
   name: 'bfail',
-  subnet: 91,
   members: 3,
   report: console.log,
 });

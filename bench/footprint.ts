@@ -31,7 +31,7 @@ async function readRevision(cluster: BenchCluster): Promise<number> {
 }
 
 const report = (line: string): void => console.log(line);
-await using cluster = await startBenchCluster({ name: 'bidle', subnet: 96, members: 3, report });
+await using cluster = await startBenchCluster({ name: 'bidle', members: 3, report });
 report(`waiting ${settleMs / 1_000} s for the cluster to settle, then measuring ${measuredMs / 1_000} s`);
 await delay(settleMs);
 const revision = await readRevision(cluster);

@@ -31,7 +31,7 @@ await using stack = new AsyncDisposableStack();
 const directory = describeTestDirectory('bench-growth-image');
 await mkdir(directory, { recursive: true });
 stack.defer(() => rm(directory, { recursive: true }));
-const cluster = await startBenchCluster({ name: 'bgrow', subnet: 93, members: 3, report });
+const cluster = await startBenchCluster({ name: 'bgrow', members: 3, report });
 const muster = stack.use(new MusterSystem(cluster));
 await createNamespaces(await leaderTarget(cluster));
 await muster.addPools();

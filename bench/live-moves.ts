@@ -27,7 +27,7 @@ async function measure(driver: string): Promise<Samples & { readonly accelerator
   await using servers = new AsyncDisposableStack();
   const nfs = driver === 'nfs' ? await installNfsClient(servers, name) : undefined;
   const runtime = nfs && { runtime: () => ({ program: musterdProgram(), launcher: nfs.launcher }) };
-  const cluster = await startTestCluster({ name, subnet: 190, members: 2, ...runtime });
+  const cluster = await startTestCluster({ name, members: 2, ...runtime });
   await using _ = { [Symbol.asyncDispose]: () => cluster.remove() };
   if (driver === 'ceph') await addCephPools(servers, cluster, name, { shared: 'ceph' });
   if (nfs !== undefined) await addNfsPools(servers, cluster, nfs, ['shared']);

@@ -60,7 +60,7 @@ if (isOnlyEncryption) {
   process.exit();
 }
 
-const cluster = await startTestCluster({ name: 'bnet', subnet: 163, members: 2 });
+const cluster = await startTestCluster({ name: 'bnet', members: 2 });
 await using _ = { [Symbol.asyncDispose]: () => cluster.remove() };
 await applyImage(cluster);
 const rules = [{ action: 'Allow' }];

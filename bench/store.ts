@@ -46,7 +46,7 @@ const report = (line: string): void => console.log(line);
 
 if (process.getuid?.() !== 0) throw new Error('network namespaces need root: sudo npm run bench:store');
 await fetchEtcd(report);
-await using muster = await startBenchCluster({ name: 'bstore', subnet: 90, members: 3, report });
+await using muster = await startBenchCluster({ name: 'bstore', members: 3, report });
 const etcd = await startEtcdCluster(muster.members, describeTestDirectory('bench-etcd'));
 try {
   const systems: Systems = { muster, etcd };

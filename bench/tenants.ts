@@ -21,7 +21,7 @@ const chosen = flags.only
   .split(',')
   .map((name): Load => loads[name] ?? assert.fail(`there is no load ${name}`));
 const loadAverage = (loadavg()[0] ?? 0).toFixed(2);
-const cluster = await startTestCluster({ name: 'btenant', subnet: 84, members: 1 });
+const cluster = await startTestCluster({ name: 'btenant', members: 1 });
 await using _ = { [Symbol.asyncDispose]: () => cluster.remove() };
 const busy = await addTenant(cluster, 'busy');
 const quiet = await addTenant(cluster, 'quiet');

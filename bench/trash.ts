@@ -16,7 +16,7 @@ const flags = readFlags({
 });
 const maxRatio = 2;
 const loadAverage = (loadavg()[0] ?? 0).toFixed(2);
-const cluster = await startTestCluster({ name: 'btrash', subnet: 77, members: 1 });
+const cluster = await startTestCluster({ name: 'btrash', members: 1 });
 await using _ = { [Symbol.asyncDispose]: () => cluster.remove() };
 const muster = (line: string): Promise<string> => runMuster(cluster, line.split(' '));
 

@@ -19,7 +19,7 @@ const root = path.join(import.meta.dirname, '..');
 const reportFile = path.join(root, 'docs', 'benchmarks', 'web.md');
 const report = (line: string): void => console.log(line);
 
-await using muster = await startBenchCluster({ name: 'bweb', subnet: 179, members: 1, report });
+await using muster = await startBenchCluster({ name: 'bweb', members: 1, report });
 const target = await leaderTarget(muster);
 await createNamespaces(target);
 report(`writing ${count} Instances`);

@@ -118,8 +118,7 @@ const directory = path.join(root, 'build', 'screenshots');
 const docsDirectory = path.join(root, 'docs', 'pictures');
 
 await using cleanUp = new AsyncDisposableStack();
-const cluster =
-  flags.kubeconfig === '' ? await startTestCluster({ name: 'shots', subnet: 169, members: 3 }) : undefined;
+const cluster = flags.kubeconfig === '' ? await startTestCluster({ name: 'shots', members: 3 }) : undefined;
 cleanUp.defer(() => cluster?.remove());
 const env = cluster?.kubectlEnv ?? { ...process.env, KUBECONFIG: flags.kubeconfig };
 if (cluster !== undefined) {

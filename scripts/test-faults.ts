@@ -36,7 +36,7 @@ async function runLong(): Promise<boolean> {
   const random = createRandom(seed);
   const faults = values.faults?.split(',').map(findFault) ?? random.shuffle(catalog);
   report(`seed ${seed}: ${memberCount} members, ${values.minutes} minutes`);
-  const cluster = await openFaultCluster({ name: 'faults', subnet: 30, memberCount });
+  const cluster = await openFaultCluster({ name: 'faults', memberCount });
   try {
     const result = await runFaults({
       cluster,
@@ -64,7 +64,7 @@ async function runLong(): Promise<boolean> {
 async function findAllMutations(): Promise<boolean> {
   const broken: Broken = { mutation: undefined };
   const mutation = (): Mutation | undefined => broken.mutation;
-  const cluster = await openFaultCluster({ name: 'faults', subnet: 30, memberCount, mutation });
+  const cluster = await openFaultCluster({ name: 'faults', memberCount, mutation });
   const missed: string[] = [];
   try {
     for (const one of mutations) {

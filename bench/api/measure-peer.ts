@@ -44,7 +44,7 @@ export async function measurePeer(
 ): Promise<PeerFigures> {
   await fetchKubeApiserver(report);
   await using stack = new AsyncDisposableStack();
-  const cluster = stack.use(await startBenchCluster({ name: 'bapi', subnet: 93, members: 3, report }));
+  const cluster = stack.use(await startBenchCluster({ name: 'bapi', members: 3, report }));
   const kube = await startKubeApiserver(stack, cluster);
   const muster: ApiSystem = {
     name: 'Muster',

@@ -26,7 +26,7 @@ export async function measurePolicies(
   { rounds, durationMs }: { readonly rounds: number; readonly durationMs: number },
   report: (line: string) => void,
 ): Promise<string> {
-  await using cluster = await startBenchCluster({ name: 'bapi', subnet: 93, members: 3, report });
+  await using cluster = await startBenchCluster({ name: 'bapi', members: 3, report });
   await using stack = new AsyncDisposableStack();
   const at = await leaderTarget(cluster);
   const session = stack.adopt(new Http2Session(at), (one) => one.close());

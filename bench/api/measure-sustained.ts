@@ -33,7 +33,7 @@ interface Rates {
 export async function measureSustained(isQuick: boolean, report: (line: string) => void): Promise<void> {
   const durationMs = isQuick ? 8_000 : 60_000;
   await fetchKubeApiserver(report);
-  await using cluster = await startBenchCluster({ name: 'bapi', subnet: 93, members: 3, report });
+  await using cluster = await startBenchCluster({ name: 'bapi', members: 3, report });
   await using peer = new AsyncDisposableStack();
   const kube = await startKubeApiserver(peer, cluster);
   await createNamespaces(kube.at);

@@ -125,7 +125,7 @@ export async function measureReplication(
   { name, change }: Partial<Subject> & Pick<Subject, 'name'>,
 ): Promise<void> {
   await using stack = new AsyncDisposableStack();
-  const other = await startSite(stack, { name: 'bdatab', subnet: 97, members: 1 });
+  const other = await startSite(stack, { name: 'bdatab', members: 1 });
   await wireClusters(site.cluster, other.cluster);
   await linkClusters(
     { api: stack.use(site.cluster.openApi(1)), name: 'b' },

@@ -35,7 +35,7 @@ export async function startLargeMuster(
   shares: CpuShares,
 ): Promise<LargeMuster> {
   await using started = new AsyncDisposableStack();
-  const { lab, first, others } = await makeHosts(started, 'fifty', 61, count);
+  const { lab, first, others } = await makeHosts(started, 'fifty', count);
   const members = [first, ...others];
   started.defer(async () => {
     for (const { name, logFile } of members)

@@ -21,7 +21,6 @@ export interface BenchCluster extends AsyncDisposable {
 export interface BenchClusterOptions {
   /** Both as in `LabSpec`; no other lab on this machine may have them. */
   readonly name: string;
-  readonly subnet: number;
   readonly members: number;
   readonly report: (line: string) => void;
   /** Of `musterd run`. */
@@ -29,9 +28,9 @@ export interface BenchClusterOptions {
 }
 
 export async function startBenchCluster(options: BenchClusterOptions): Promise<BenchCluster> {
-  const { name, subnet, report, runArguments = [] } = options;
+  const { name, report, runArguments = [] } = options;
   const directory = describeTestDirectory(`bench-${name}`);
-  const lab = createLab({ name, subnet, directory, runArguments: () => runArguments });
+  const lab = createLab({ name, directory, runArguments: () => runArguments });
   // Left by a run that was killed.
   await lab.purge();
   try {

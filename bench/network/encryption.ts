@@ -14,7 +14,7 @@ const wanted = 0.85;
 
 /** Returns the section on encrypted tunnels. It has a cluster of its own, because encryption excludes OVN. */
 export async function measureEncryption(rounds: number, seconds: number): Promise<string> {
-  const cluster = await startTestCluster({ name: 'bwg', subnet: 163, members: 2 });
+  const cluster = await startTestCluster({ name: 'bwg', members: 2 });
   await using _ = { [Symbol.asyncDispose]: () => cluster.remove() };
   await applyImage(cluster);
   await cluster.kubectl([

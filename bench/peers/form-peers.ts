@@ -9,7 +9,7 @@ const memberCount = 3;
 
 /** A second cluster of Muster, so that the same work can use the same names. */
 export async function formLxdApiPeer(stack: AsyncDisposableStack): Promise<Peer> {
-  const muster = stack.use(new MusterPeer(await formMuster(memberCount, { name: 'blxdapi', subnet: 244 })));
+  const muster = stack.use(new MusterPeer(await formMuster(memberCount, { name: 'blxdapi' })));
   await muster.addPools();
   return openLxdApiPeer(muster);
 }

@@ -23,10 +23,10 @@ import type { Peer } from './peer.ts';
 /** As people do it: `musterd init`, and for each further member `musterd token` and `musterd join`. */
 export async function formMuster(
   count: number,
-  { name, subnet } = { name: 'bpeers', subnet: 231 },
+  { name } = { name: 'bpeers' },
 ): Promise<BenchCluster & { readonly forming: Forming }> {
   await using started = new AsyncDisposableStack();
-  const { lab, first, others } = await makeHosts(started, name, subnet, count);
+  const { lab, first, others } = await makeHosts(started, name, count);
   const cluster = asBenchCluster(lab, [first, ...others]);
   const waitFor = async (what: string, isThere: (view: ClusterView) => boolean): Promise<void> => {
     const client = new JsonClient(cluster.endpoint(first));

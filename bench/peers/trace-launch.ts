@@ -37,7 +37,6 @@ const restMs = 500;
 export async function traceLaunch(launch: Launch, imageFile: string, isQuick: boolean): Promise<string> {
   const cluster = await startBenchCluster({
     name: 'btrace',
-    subnet: 232,
     members: 3,
     report: () => undefined,
     runArguments: ['--log-level', 'debug'],

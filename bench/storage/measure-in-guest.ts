@@ -11,6 +11,7 @@ import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { startCeph } from '../../test/support/ceph/ceph.ts';
 import { buildBenchImage } from '../systems/build-bench-image.ts';
 import { rowsPrefix, type GuestOrder, type Order, type Row } from './order.ts';
+import { claimSubnet } from '../../scripts/lab/claim-subnet.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 const limitMs = 60 * 60_000;
@@ -52,7 +53,7 @@ async function bringCeph(
   cleanUp: AsyncDisposableStack,
 ): Promise<Pick<GuestOrder, 'wire'> & { readonly tap: string }> {
   const checkout = claimCheckoutNumber();
-  const network = describeNetwork({ checkout, subnet: 217 });
+  const network = describeNetwork({ checkout, subnet: claimSubnet('bguest') });
   const tap = `ms${checkout}-bench`;
   const monitor = `${network}.1`;
   const ip = async (line: string): Promise<void> => {

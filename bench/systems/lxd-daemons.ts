@@ -28,12 +28,12 @@ interface LxdMember {
   readonly roles: readonly string[];
 }
 
-const labs = { lxd: { name: 'blxd', subnet: 98 }, incus: { name: 'bincus', subnet: 230 } };
+const labs = { lxd: { name: 'blxd' }, incus: { name: 'bincus' } };
 
 /** A cluster with what a new one of Muster has, a `dir` pool and a bridge, and on test hosts like Muster's. */
 export async function startLxdDaemons(count: number, kind: OldKind = 'lxd'): Promise<LxdDaemons> {
   await using started = new AsyncDisposableStack();
-  const { first, others } = await makeHosts(started, labs[kind].name, labs[kind].subnet, count);
+  const { first, others } = await makeHosts(started, labs[kind].name, count);
   const daemons = new Map<string, OldDaemon>();
   started.defer(async () => {
     await Promise.all([...daemons.values()].map((daemon) => daemon.stop()));

@@ -5,8 +5,8 @@ import { ensureHub, ensureMemberNetwork } from '../../scripts/lab/host-network.t
 import { createLab } from '../../scripts/lab/lab.ts';
 
 /** Test hosts on which nothing runs yet. They go with the stack. */
-export async function makeHosts(stack: AsyncDisposableStack, name: string, subnet: number, count: number) {
-  const lab = createLab({ name, subnet, directory: describeTestDirectory(`bench-${name}`) });
+export async function makeHosts(stack: AsyncDisposableStack, name: string, count: number) {
+  const lab = createLab({ name, directory: describeTestDirectory(`bench-${name}`) });
   const first = lab.member(1);
   const others = Array.from({ length: count - 1 }, (_, index) => lab.member(index + 2));
   // Left by a run that was killed.

@@ -34,7 +34,7 @@ export async function startMuster(
   runArguments: readonly string[] = [],
 ): Promise<MusterSystem> {
   return new MusterSystem(
-    await startBenchCluster({ name: 'binst', subnet: 97, members, runArguments, report: console.log }),
+    await startBenchCluster({ name: 'binst', members, runArguments, report: console.log }),
   );
 }
 

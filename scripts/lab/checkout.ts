@@ -6,7 +6,7 @@ import { findDiskDirectory } from './find-disk-directory.ts';
 
 const root = path.join(import.meta.dirname, '..', '..');
 // Not below /run: a cluster that was stopped keeps its addresses, so its checkout keeps its number.
-const claimsDirectory = '/var/lib/muster-labs';
+export const claimsDirectory = '/var/lib/muster-labs';
 const claimsCount = 50;
 
 // A number is free when the checkout that had it was removed, with all its test hosts.

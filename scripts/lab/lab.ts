@@ -16,6 +16,7 @@ import {
 import { runCommand } from './run-command.ts';
 import { waitUntilServing } from './wait-until-serving.ts';
 import { describeMember, type LabMember, type LabSpec } from './spec.ts';
+import { claimSubnet } from './claim-subnet.ts';
 
 export interface Lab {
   readonly spec: LabSpec;
@@ -44,7 +45,9 @@ export interface UpOptions {
   readonly prepare?: (member: LabMember) => Promise<void>;
 }
 
-export interface LabOptions extends Omit<LabSpec, 'checkout'> {
+export interface LabOptions extends Omit<LabSpec, 'checkout' | 'subnet'> {
+  /** Only for the demo, whose addresses are in the manual. Every other lab gets a free one. */
+  readonly subnet?: 1;
   /** Extra arguments of `musterd run` for one member. */
   readonly runArguments?: (member: LabMember) => readonly string[];
   /** Asked at every start; undefined starts musterd as users do. */
@@ -58,7 +61,7 @@ export function createLab(options: LabOptions): Lab {
     checkout: hasNetworks ? claimCheckoutNumber() : 0,
     name: options.name,
     directory: path.resolve(options.directory),
-    subnet: options.subnet,
+    subnet: options.subnet ?? (hasNetworks ? claimSubnet(options.name) : 0),
     loopbackPort,
   };
   const lxcfsDirectory = path.join(spec.directory, 'lxcfs');

@@ -17,7 +17,6 @@ describe('the web page: signing in, and rights', function () {
   this.timeout(180_000);
   const cluster = useTestCluster({
     name: 'weba',
-    subnet: 170,
     members: 1,
     async prepare(started) {
       await applyImage(started);

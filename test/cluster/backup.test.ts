@@ -15,7 +15,7 @@ import { eventually } from '../support/eventually.ts';
 describe('cluster: backup and restore', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'backup', subnet: 23, members: 3 });
+  const cluster = useTestCluster({ name: 'backup', members: 3 });
   const member = (index: number): LabMember => cluster().lab.member(index);
   const file = (): string => path.join(cluster().directory, 'cluster.tar');
 

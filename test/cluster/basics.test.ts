@@ -23,7 +23,6 @@ describe('cluster: basic operation of a new three-member cluster', function () {
   this.timeout(clusterTimeoutMs);
   const open = useTestCluster({
     name: 'first',
-    subnet: 11,
     members: 3,
     hasTrash: false,
     prepare: applyImage,

@@ -30,7 +30,7 @@ describe('cluster: muster init --discover', function () {
 
   before(async () => {
     claim = await claimDirectory('disco');
-    lab = createLab({ name: 'disco', subnet: 27, directory: path.join(claim.directory, 'members') });
+    lab = createLab({ name: 'disco', directory: path.join(claim.directory, 'members') });
     await lab.purge();
     await mkdir(claim.directory, { recursive: true, mode: 0o711 });
     await ensureHub(lab.spec);

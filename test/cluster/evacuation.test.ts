@@ -20,7 +20,7 @@ const evacuated = { auto: 'n2', 'force-stop': 'stopped on n1', migrate: 'n2', st
 describe('cluster: evacuation', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each test goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'evac', subnet: 124, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'evac', members: 2, prepare: applyImage });
   const { muster, refused, inside } = usePrompt(cluster);
   const becomes = (wanted: object) =>
     eventually('these places', 90_000, async () =>

@@ -24,7 +24,6 @@ describe('cluster: healing the instances of a partitioned member', function () {
   this.timeout(clusterTimeoutMs);
   const open = useTestCluster({
     name: 'heal',
-    subnet: 143,
     members: 3,
     async prepare(cluster) {
       await turnHealingOn(cluster);

@@ -24,7 +24,7 @@ describe('cluster: muster init', function () {
 
   before(async () => {
     claim = await claimDirectory('init');
-    lab = createLab({ name: 'init', subnet: 19, directory: path.join(claim.directory, 'members') });
+    lab = createLab({ name: 'init', directory: path.join(claim.directory, 'members') });
     await lab.purge();
     await mkdir(claim.directory, { recursive: true, mode: 0o711 });
     await ensureHub(lab.spec);

@@ -8,7 +8,7 @@ import { elapse } from '../support/elapse.ts';
 
 describe('cluster: joining by token', function () {
   this.timeout(clusterTimeoutMs);
-  const open = useTestCluster({ name: 'join', subnet: 16, members: 1 });
+  const open = useTestCluster({ name: 'join', members: 1 });
 
   async function issueToken(name: string): Promise<string> {
     const first = open().lab.member(1);

@@ -22,7 +22,6 @@ describe('cluster: loss of the leader', function () {
   this.timeout(clusterTimeoutMs);
   const open = useTestCluster({
     name: 'loss',
-    subnet: 12,
     members: 3,
     async prepare(cluster) {
       await applyImage(cluster);

@@ -13,7 +13,7 @@ import { eventually } from '../support/eventually.ts';
 
 describe('cluster: a member that restarts or dies', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'lone', subnet: 40, members: 1 });
+  const cluster = useTestCluster({ name: 'lone', members: 1 });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const readStartMs = async (name: string) =>
     Date.parse((await cluster().get(instances, name)).status?.startedAt ?? '');

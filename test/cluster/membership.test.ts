@@ -19,7 +19,7 @@ const apiVersion = 'muster.dev/v1alpha1';
 
 describe('cluster: membership', function () {
   this.timeout(clusterTimeoutMs);
-  const open = useTestCluster({ name: 'roles', subnet: 13, members: 5 });
+  const open = useTestCluster({ name: 'roles', members: 5 });
 
   const change = (name: string, spec: object, options = {}) =>
     open().kubectl(['patch', 'member', name, '--type=merge', '-p', JSON.stringify({ spec })], options);

@@ -12,7 +12,7 @@ import { waitUntilDatabaseIsClosed } from '../support/consensus/wait-for-databas
 
 describe('cluster: a member without its database', function () {
   this.timeout(clusterTimeoutMs);
-  const open3 = useTestCluster({ name: 'reseed', subnet: 21, members: 3 });
+  const open3 = useTestCluster({ name: 'reseed', members: 3 });
   const member = (index: number): LabMember => open3().lab.member(index);
 
   it('rebuilds a replica whose log is damaged', async () => {

@@ -8,7 +8,7 @@ import { applyImage, buildImage, buildInstance } from '../support/workloads/inst
 
 describe('cluster: refusals', function () {
   this.timeout(clusterTimeoutMs);
-  const open = useTestCluster({ name: 'refuse', subnet: 14, members: 1, prepare: applyImage });
+  const open = useTestCluster({ name: 'refuse', members: 1, prepare: applyImage });
 
   const buildObject = (kind: string, name: string, spec: object) => ({
     apiVersion: 'muster.dev/v1alpha1',

@@ -28,7 +28,7 @@ const allRights = { verbs: ['*'], apiGroups: ['*'], resources: ['*'] };
  */
 describe('cluster: two tenants', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'tenants', subnet: 33, members: 1 });
+  const cluster = useTestCluster({ name: 'tenants', members: 1 });
   const owners: Record<'blue' | 'red', Owner> = {} as never; // filled before the first test
 
   before(async () => {

@@ -12,7 +12,7 @@ import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/
 
 describe('the main job: three real members with the default settings', function () {
   this.bail(true); // each case continues from the previous one
-  const cluster = useTestCluster({ name: 'mainjob', subnet: 2, members: 3 });
+  const cluster = useTestCluster({ name: 'mainjob', members: 3 });
   const { muster, inside } = usePrompt(cluster);
   const readStatus = async () => (await cluster().get(instances, 'db')).status;
   let checksum = '';

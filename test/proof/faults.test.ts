@@ -21,7 +21,7 @@ const others = [
 
 describe('consensus: members under faults', function () {
   this.timeout(360_000);
-  const get = useFaultCluster({ name: 'proof', subnet: 32, memberCount: 3 });
+  const get = useFaultCluster({ name: 'proof', memberCount: 3 });
 
   it(`keeps every consistency guarantee (seed ${seed})`, async () => {
     const random = createRandom(seed);

@@ -8,7 +8,7 @@ import { useFaultCluster } from './cluster/use-fault-cluster.ts';
 
 describe('consensus: a power cut right after a command of musterd', function () {
   this.timeout(120_000);
-  const get = useFaultCluster({ name: 'offline', subnet: 249, memberCount: 1 });
+  const get = useFaultCluster({ name: 'offline', memberCount: 1 });
   const getMember = (): FaultMember => get().members[0] ?? assert.fail('there is no member');
 
   it('keeps the database that recover-from-quorum-loss has made', async () => {

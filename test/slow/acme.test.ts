@@ -29,7 +29,6 @@ describe('a certificate from an ACME CA', function () {
   after(() => running.disposeAsync());
   const cluster = useTestCluster({
     name: 'acmeone',
-    subnet: 182,
     members: 1,
     async prepare({ lab, directory }) {
       pebble = running.use(

@@ -15,7 +15,7 @@ import { waitUntil } from '../support/wait-until.ts';
 describe('cluster: the audit log of three members', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'audit', subnet: 190, members: 3 });
+  const cluster = useTestCluster({ name: 'audit', members: 3 });
   const adminOn = (index: number): string =>
     path.join(cluster().lab.member(index).dataDirectory, 'admin.kubeconfig');
 

@@ -95,7 +95,7 @@ print(stream.stream(api.connect_get_namespaced_pod_exec, 'web', 'default', comma
 
 describe("slow: built-in answers have the fields that Kubernetes' OpenAPI requires", function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'typed', subnet: 147, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'typed', members: 1, prepare: applyImage });
   let api: TestClient;
   let answers: (readonly [model: string, value: unknown])[] = [];
 

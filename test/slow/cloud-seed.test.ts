@@ -17,7 +17,7 @@ const templates = {
 // test/long/instances/cloud-init.test.ts has the real cloud-init read such seeds.
 describe('cluster: the cloud-init seed of a container', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'seed', subnet: 39, members: 2 });
+  const cluster = useTestCluster({ name: 'seed', members: 2 });
   const muster = (line: string, ...more: readonly string[]) =>
     runMuster(cluster(), [...line.split(' '), ...more]);
   const inside = async (name: string, script: string) =>

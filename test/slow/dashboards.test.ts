@@ -45,7 +45,7 @@ describe('slow: what k9s, Headlamp and Grafana ask for', function () {
     await chmod(smallDisk, 0o711);
   });
   after(() => unmount().then(() => rmdir(smallDisk)));
-  const cluster = useTestCluster({ name: 'boards', subnet: 121, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'boards', members: 2, prepare: applyImage });
   let url = '';
   let admin: TestClient;
   let tenant: Tenant;

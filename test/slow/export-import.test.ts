@@ -27,7 +27,7 @@ const { signal } = new AbortController();
 describe('cluster: the subresources export and import', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'export', subnet: 132, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'export', members: 3, prepare: applyImage });
   const muster = (words: string) => runMuster(cluster(), words.split(' '));
   const endpointOf = (member: number) => ({
     ...readKubeconfig(path.join(cluster().directory, 'kubeconfig')),

@@ -7,7 +7,6 @@ describe('slow: each field that acts on members and their instances', function (
   // Without the trash, because a disk in it keeps its member from becoming a witness or leaving.
   const cluster = useTestCluster({
     name: 'fieldsi',
-    subnet: 97,
     members: 3,
     hasTrash: false,
     prepare: applyImage,

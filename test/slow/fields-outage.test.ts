@@ -12,7 +12,6 @@ describe('slow: each field that needs five members', function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({
     name: 'fields5',
-    subnet: 94,
     members: 5,
     runtime: ({ name }) => (upgraded.has(name) ? undefined : previousRelease),
     prepare: applyImage,

@@ -4,6 +4,6 @@ import { applyImage } from '../support/workloads/instances.ts';
 
 describe('slow: each field on three members', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'fields', subnet: 93, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'fields', members: 3, prepare: applyImage });
   for (const { register } of onThreeMembers) register(() => [cluster()]);
 });

@@ -30,7 +30,7 @@ const templates = {
 
 describe('cluster: the life of an image', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'images', subnet: 150, members: 2 });
+  const cluster = useTestCluster({ name: 'images', members: 2 });
   const muster = (line: string, input = '') => runMuster(cluster(), line.split(' '), { input });
   const inTree = (...names: readonly string[]): string => path.join(cluster().directory, 'tree', ...names);
   const readFiles = async (instance: string) =>

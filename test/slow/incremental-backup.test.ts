@@ -19,7 +19,6 @@ describe('cluster: incremental backups', function () {
   this.bail(true); // each test continues from the previous one
   const cluster = useTestCluster({
     name: 'increm',
-    subnet: 81,
     members: 2,
     prepare: applyImage,
     // Gives each member its own mounts, as if they were separate hosts.

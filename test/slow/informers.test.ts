@@ -33,7 +33,6 @@ describe('cluster: informers of client-node', function () {
   let other: number;
   const open = useTestCluster({
     name: 'inform',
-    subnet: 47,
     members: 3,
     prepare: (cluster) => waitForRoles(cluster, { 'database-leader': 1, 'database-voter': 2 }),
   });

@@ -9,7 +9,7 @@ import { applyImage, listInstances } from '../support/workloads/instances.ts';
 describe('slow: a set of instances', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each test goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'sets', subnet: 123, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'sets', members: 2, prepare: applyImage });
   const kubectl = (line: string) => cluster().kubectl(line.split(' '), { timeoutMs: clusterTimeoutMs });
   const patch = (what: string, spec: object) =>
     kubectl(`patch ${what} --type=merge -p ${JSON.stringify({ spec })}`);

@@ -37,7 +37,7 @@ socket.socket(type=socket.SOCK_DGRAM).sendto(struct.pack('!II', 8 << 24, int(vni
 describe('cluster: bridges that span the members', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'joined', subnet: 160, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'joined', members: 3, prepare: applyImage });
   const nic = { network: 'fabric' };
   let [a, b, c, foe]: Guest[] & Record<0 | 1 | 2 | 3, Guest> = [] as never; // launched by the tests
   let hostsBefore = '';

@@ -22,7 +22,7 @@ const ofHost = ['import', ...hostDirectories];
 describe('cluster: instances whose objects are lost', function () {
   this.timeout(2 * clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'strays', hasTrash: false, subnet: 48, members: 3 });
+  const cluster = useTestCluster({ name: 'strays', hasTrash: false, members: 3 });
   const member = (index: number): LabMember => cluster().lab.member(index);
   const file = (): string => path.join(cluster().directory, 'cluster.tar');
   const listPool = () => readdir(path.join(member(2).dataDirectory, 'pools', 'local', 'instances'));

@@ -19,7 +19,7 @@ import { bootMs, driveMachine, importMachineImage } from '../support/workloads/m
 /** One real guest, booted once. What takes further boots is in test/long/vms/machines.test.ts. */
 describe('cluster: a virtual machine', function () {
   this.timeout(2 * bootMs);
-  const cluster = useTestCluster({ name: 'vms', subnet: 157, members: 1, prepare: importMachineImage });
+  const cluster = useTestCluster({ name: 'vms', members: 1, prepare: importMachineImage });
   const { patch, sh, until, untilReady, untilTold, untilTrue } = driveMachine(cluster, 'vm');
   const muster = (line: string, input = '') => runMuster(cluster(), line.split(' '), { input });
   const startMuster = (...words: readonly string[]) => {

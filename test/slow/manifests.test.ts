@@ -21,7 +21,6 @@ describe('cluster: a directory of manifests', function () {
   this.timeout(clusterTimeoutMs);
   const open = useTestCluster({
     name: 'files',
-    subnet: 17,
     members: 3,
     // Not on the member that leads: what is applied goes through the API like anybody's.
     runArguments: ({ name }, directory) => (name === 'n2' ? ['--manifests', path.join(directory, dir)] : []),

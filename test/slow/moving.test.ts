@@ -17,7 +17,7 @@ import {
 describe('cluster: moving, copying, renaming and rebuilding', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'moving', subnet: 130, members: 2, prepare: prepareMoves });
+  const cluster = useTestCluster({ name: 'moving', members: 2, prepare: prepareMoves });
   const muster = (words: string) => runMuster(cluster(), words.split(' '));
   const inside = (name: string, script: string) => runInside(cluster(), name, script);
   const change = (name: string, spec: object) =>

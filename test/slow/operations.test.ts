@@ -38,7 +38,6 @@ describe('cluster: Operations', function () {
   let host = 0;
   const cluster = useTestCluster({
     name: 'ops',
-    subnet: 41,
     members: 3,
     async prepare(started) {
       await applyImage(started);

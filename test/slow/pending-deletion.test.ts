@@ -18,7 +18,7 @@ const manifests = path.join(import.meta.dirname, '..', '..', 'manifests', 'defau
 
 describe('cluster: an object that is deleted while an instance uses it', function () {
   this.timeout(clusterTimeoutMs);
-  const open = useTestCluster({ name: 'pending', subnet: 52, members: 1, prepare: applyImage });
+  const open = useTestCluster({ name: 'pending', members: 1, prepare: applyImage });
 
   const patch = (target: string, change: object) =>
     open().kubectl(['patch', target, '--type=merge', '-p', JSON.stringify(change)]);

@@ -20,7 +20,6 @@ describe('cluster: stop and resume', function () {
   this.timeout(clusterTimeoutMs);
   const open = useTestCluster({
     name: 'resume',
-    subnet: 15,
     members: 3,
     async prepare(cluster) {
       await applyImage(cluster);

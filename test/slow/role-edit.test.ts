@@ -17,7 +17,7 @@ const lonelyMs = 8_000; // a dozen elections, and none may succeed
 describe('cluster: removed members that reconnect to each other, and manual edits of Raft roles', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'redit', subnet: 26, members: 4 });
+  const cluster = useTestCluster({ name: 'redit', members: 4 });
   const member = (index: number): LabMember => cluster().lab.member(index);
 
   it('removes two voters that are down, one after the other', async () => {

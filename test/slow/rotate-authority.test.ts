@@ -16,7 +16,7 @@ import { findLeader } from '../support/observers/member-roles.ts';
 describe('cluster: rotating the CA key while a member is offline', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'authx', subnet: 28, members: 3 });
+  const cluster = useTestCluster({ name: 'authx', members: 3 });
   const member = (index: number): LabMember => cluster().lab.member(index);
   const adminOf = (index: number): string => path.join(member(index).dataDirectory, 'admin.kubeconfig');
   /** kubectl with the file that is on the host of that member. */

@@ -30,7 +30,7 @@ async function unpackExport(file: string): Promise<void> {
 // VMs and the real cloud-init are in test/long/instances/secrets.test.ts.
 describe('cluster: Secrets and ConfigMaps in containers', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'secrets', subnet: 61, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'secrets', members: 2, prepare: applyImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const system = driveMachine(cluster, 'system');
   const app = driveMachine(cluster, 'app');

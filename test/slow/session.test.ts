@@ -183,7 +183,7 @@ const session: readonly Typed[] = [
 describe('cluster: a session at the command line', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each command goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'session', subnet: 35, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'session', members: 2, prepare: applyImage });
   let server: ImageServer;
   after(() => server.close());
 

@@ -18,7 +18,7 @@ import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/
 
 describe('cluster: shells in an instance, through another member', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'shells', subnet: 36, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'shells', members: 2, prepare: applyImage });
 
   before(async () => {
     await cluster().apply(buildInstance('far', { placement: { member: 'n2' } }));

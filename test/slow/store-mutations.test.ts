@@ -18,7 +18,6 @@ describe('slow: the checks of test/proof, on a store that is broken on purpose',
   const broken: Broken = { mutation: undefined };
   const get = useFaultCluster({
     name: 'mutant',
-    subnet: 63,
     memberCount: 3,
     mutation: () => broken.mutation,
   });

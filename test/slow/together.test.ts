@@ -19,7 +19,7 @@ const seed = readSeed();
 
 describe('slow: features together', function () {
   this.timeout(2 * clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'smtog', subnet: 69, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'smtog', members: 2, prepare: applyImage });
   const { muster, refused, inside } = usePrompt(cluster);
   const kubectl = (line: string) => cluster().kubectl(line.split(' '));
   const patch = (what: string, spec: object) =>

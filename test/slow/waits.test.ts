@@ -38,7 +38,7 @@ const limitMs = 40_000;
 /** By the rules of kstatus: Helm, Flux and kpt go on at "Current", and give up for good at "Failed". */
 describe('cluster: clients that wait for an object to become ready', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'waits', subnet: 34, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'waits', members: 1, prepare: applyImage });
   let api: TestClient;
 
   before(() => {

@@ -18,7 +18,6 @@ describe('the web page: forms and YAML', function () {
   this.timeout(180_000);
   const cluster = useTestCluster({
     name: 'webe',
-    subnet: 167,
     members: 1,
     async prepare(started) {
       await applyImage(started);

@@ -17,7 +17,6 @@ describe('the web page: hostile texts', function () {
   this.timeout(600_000);
   const cluster = useTestCluster({
     name: 'webh',
-    subnet: 177,
     members: 1,
     async prepare(started) {
       await applyImage(started);

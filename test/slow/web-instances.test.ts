@@ -23,7 +23,6 @@ describe('the web page: instances', function () {
   this.timeout(180_000);
   const cluster = useTestCluster({
     name: 'webi',
-    subnet: 166,
     members: 2,
     async prepare(started) {
       await applyImage(started);

@@ -20,7 +20,6 @@ describe('the web page: members, and their failures', function () {
     });
   const cluster = useTestCluster({
     name: 'webm',
-    subnet: 168,
     members: 3,
     async prepare(started) {
       await applyImage(started);

@@ -19,7 +19,6 @@ describe('the web page: daily operations', function () {
   let place = '';
   const cluster = useTestCluster({
     name: 'webops',
-    subnet: 229,
     members: 1,
     prepare: applyImage,
   });

@@ -79,8 +79,8 @@ const commandWays = [
 describe('smoke: a policy holds on every way in', function () {
   this.timeout(clusterTimeoutMs);
   const open = useLinkedClusters({
-    a: { name: 'vapa', subnet: 64, members: 1, prepare: applyImage },
-    b: { name: 'vapb', subnet: 65, members: 1, prepare: applyImage },
+    a: { name: 'vapa', members: 1, prepare: applyImage },
+    b: { name: 'vapb', members: 1, prepare: applyImage },
     hasKey: true,
   });
   const { attempt, muster, refused } = usePrompt(() => open().a);

@@ -11,7 +11,7 @@ describe("smoke: a host that runs Debian's LXD", function () {
   this.bail(true); // each case continues from the previous one
   let daemon: OldDaemon | undefined;
   after(() => daemon?.stop());
-  const cluster = useTestCluster({ name: 'smadopt', subnet: 60, members: 1 });
+  const cluster = useTestCluster({ name: 'smadopt', members: 1 });
   const { adopt, lxc, insideOld } = useAdopt(cluster, () => daemon ?? assert.fail('LXD has not started'));
   const { muster, inside } = usePrompt(cluster);
   let written = '';

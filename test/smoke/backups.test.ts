@@ -13,7 +13,7 @@ import { useBackedUpInstance } from '../support/workloads/restores.ts';
 describe('smoke: backups of real disks', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each case continues from the previous one
-  const cluster = useTestCluster({ name: 'reinto', subnet: 197, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'reinto', members: 2, prepare: applyImage });
   const { held, place, muster, restore, tryRestore, finish, listNames, describeDisks } =
     useBackedUpInstance(cluster);
 
@@ -105,7 +105,7 @@ describe('smoke: backups of real disks', function () {
 
 describe('smoke: a drill of an instance with a dependency', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'drildep', subnet: 117, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'drildep', members: 1, prepare: applyImage });
   const { muster, inside } = usePrompt(cluster);
 
   it('starts the dependency first, with their shared volume', async () => {

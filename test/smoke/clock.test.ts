@@ -16,7 +16,7 @@ import { applyImage } from '../support/workloads/instances.ts';
 describe('smoke: a host with a wrong clock', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each case continues from the previous one
-  const cluster = useTestCluster({ name: 'clock', subnet: 128, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'clock', members: 1, prepare: applyImage });
   const { muster } = usePrompt(cluster);
   let directory = '';
   before(() => (directory = mkdtempSync(join(tmpdir(), 'muster-clocks-'))));

@@ -14,7 +14,7 @@ const router = '198.51.100.1';
 describe('smoke: a cloud with Ceph and OVN, from the packages on three bare Debian 13 hosts', function () {
   this.timeout(15 * 60_000);
   this.bail(true); // each case continues from the previous one
-  const lab = new BareHosts('smcloud', 59);
+  const lab = new BareHosts('smcloud');
   const hosts = [lab.host(1), lab.host(2), lab.host(3)] as const;
   const { run, install, waitFor } = useCloudHosts(lab);
   const inside = (name: string, script: string) => run(`muster exec ${name} -- sh -ec '${script}'`);

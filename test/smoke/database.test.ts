@@ -6,7 +6,7 @@ import { useDatabase } from '../support/workloads/use-database.ts';
 describe('smoke: PostgreSQL under load, with its log on btrfs and its data in a dir pool', function () {
   this.timeout(900_000);
   this.bail(true); // each case continues from the previous one
-  const cluster = useTestCluster({ name: 'smdb', subnet: 5, members: 3 });
+  const cluster = useTestCluster({ name: 'smdb', members: 3 });
   before(() => runMuster(cluster(), ['storage', 'create', 'fast', 'btrfs', 'size=4GiB']));
   const { database, muster, exec, checkBackup, checkHealing, checkMove } = useDatabase(
     cluster,

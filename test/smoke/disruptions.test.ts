@@ -4,7 +4,7 @@ import { prepareDisruptions, runPairs } from '../support/disruptions/pairs.ts';
 // `test/long/moves/disruption-pairs.test.ts` has every pair.
 describe('smoke: two disruptions of one instance', function () {
   this.timeout(3 * clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'smpairs', subnet: 68, members: 3, prepare: prepareDisruptions });
+  const cluster = useTestCluster({ name: 'smpairs', members: 3, prepare: prepareDisruptions });
 
   it('runs the disruptions sequentially, or refuses the second and names the one in progress', () =>
     runPairs(cluster(), [

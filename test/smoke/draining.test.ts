@@ -15,7 +15,6 @@ describe('smoke: draining and liveness', function () {
   this.timeout(clusterTimeoutMs);
   const cluster = useTestCluster({
     name: 'drain',
-    subnet: 112,
     members: 2,
     async prepare(started) {
       await applyImage(started);

@@ -13,7 +13,7 @@ import { applyNetwork } from '../support/workloads/networks.ts';
 describe('smoke: configuration drift on a host', function () {
   this.timeout(2 * clusterTimeoutMs);
   this.bail(true); // each case continues from the previous one
-  const cluster = useTestCluster({ name: 'drift', subnet: 118, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'drift', members: 2, prepare: applyImage });
   const { attempt, inside, muster } = usePrompt(cluster);
   const host = () => describeFirstHost(cluster());
   const onHost = (script: string, member = 1) => runOnHost(cluster(), script, member);

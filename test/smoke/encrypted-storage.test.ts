@@ -22,7 +22,7 @@ done`;
 describe('smoke: a data directory and a pool on fscrypt', function () {
   this.timeout(180_000);
   this.bail(true); // each case continues from the previous one
-  const cluster = useTestCluster({ name: 'smcrypt', subnet: 8, members: 1 });
+  const cluster = useTestCluster({ name: 'smcrypt', members: 1 });
   let directory = '';
   const run = (script: string) => runCommand('sh', ['-ec', `cd "$0"; ${script}`, directory]);
   const lock = (name: string) => run(`xfs_io -c "rm_enckey $(cat ${name}.id)" mount`);

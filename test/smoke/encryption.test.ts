@@ -21,7 +21,7 @@ const marker = 'MUSTERED';
 describe('smoke: encrypted tunnels', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each case continues where the one before it ended
-  const cluster = useTestCluster({ name: 'wguard', subnet: 236, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'wguard', members: 3, prepare: applyImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const attempt = (line: string, input = '') => tryMuster(cluster(), line.split(' '), { input });
   const onHost = async (index: number, script: string): Promise<string> => {

@@ -12,7 +12,7 @@ import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/
 
 describe('smoke: instances that clean up after themselves', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'expiry', subnet: 66, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'expiry', members: 1, prepare: applyImage });
   const { attempt, muster, refused } = usePrompt(cluster);
   const find = async (name: string) =>
     (await cluster().list(instances)).find(({ metadata }) => metadata.name === name);

@@ -20,8 +20,8 @@ import { assertNeverTwice, cutPower, letIn, untilStates } from '../support/workl
 describe('smoke: automatic failover to a standby cluster after it fences the leader cluster', function () {
   this.timeout(400_000);
   const open = useLinkedClusters({
-    a: { name: 'xfoa', subnet: 164, members: 1, prepare: applyImage },
-    b: { name: 'xfob', subnet: 165, members: 1 },
+    a: { name: 'xfoa', members: 1, prepare: applyImage },
+    b: { name: 'xfob', members: 1 },
   });
   // Debian's fence_dummy keeps the state of its plug in a file, and the test does to the host what that says.
   const plug = () => path.join(open().b.directory, 'plug');

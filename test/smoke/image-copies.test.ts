@@ -11,7 +11,7 @@ import { applyImage } from '../support/workloads/instances.ts';
 
 describe('smoke: copies of an image', function () {
   this.timeout(600_000);
-  const cluster = useTestCluster({ name: 'copies', subnet: 153, members: 3 });
+  const cluster = useTestCluster({ name: 'copies', members: 3 });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   /** The numbers of the members that have the file, once they are so many. */
   const waitForCopies = (count: number) =>

@@ -60,7 +60,7 @@ describe('smoke: the questions of muster init, at a terminal', function () {
 
   before(async () => {
     claim = await claimDirectory('ask');
-    lab = createLab({ name: 'ask', subnet: 239, directory: path.join(claim.directory, 'members') });
+    lab = createLab({ name: 'ask', directory: path.join(claim.directory, 'members') });
     await lab.purge();
     await mkdir(claim.directory, { recursive: true, mode: 0o711 });
     await ensureHub(lab.spec);

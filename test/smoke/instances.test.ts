@@ -21,7 +21,7 @@ import { launchDiarist, prepareMoves, waitUntilSettled } from '../support/worklo
 
 // The cases share the cluster. Each has its own instances, so one failure hides no other.
 describe('smoke: containers on two members, with a directory and btrfs', () => {
-  const cluster = useTestCluster({ name: 'smcont', subnet: 55, members: 2, prepare: prepareMoves });
+  const cluster = useTestCluster({ name: 'smcont', members: 2, prepare: prepareMoves });
   const { muster, inside } = usePrompt(cluster);
   const readRootType = (name: string) => inside(name, 'awk \'$2 == "/" { print $3 }\' /proc/mounts');
 

@@ -11,8 +11,8 @@ import { assertNeverTwice, letIn, untilSnapshots, untilStates } from '../support
 describe('smoke: transferring an instance to a linked cluster', function () {
   this.timeout(clusterTimeoutMs);
   const open = useLinkedClusters({
-    a: { name: 'xmova', subnet: 43, members: 1, prepare: applyImage },
-    b: { name: 'xmovb', subnet: 44, members: 1 },
+    a: { name: 'xmova', members: 1, prepare: applyImage },
+    b: { name: 'xmovb', members: 1 },
     hasKey: true,
   });
 

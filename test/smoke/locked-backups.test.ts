@@ -9,7 +9,7 @@ import { applyImage, buildInstance, waitUntilReady } from '../support/workloads/
 describe('smoke: locked backups in MinIO', function () {
   this.timeout(300_000);
   this.bail(true); // each case continues from the previous one
-  const cluster = useTestCluster({ name: 'smlock', subnet: 6, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'smlock', members: 1, prepare: applyImage });
   async function exec(script: string): Promise<string> {
     await waitUntilReady(cluster(), ['db']);
     return runMuster(cluster(), ['exec', 'db', '--', 'sh', '-c', script]);

@@ -21,7 +21,7 @@ const secondaryPort = 5_300;
 describe('smoke: DNS zones served to external DNS servers', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'zones', subnet: 161, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'zones', members: 2, prepare: applyImage });
   const cleanUp = new AsyncDisposableStack();
   after(() => cleanUp.disposeAsync());
   const key = randomBytes(32).toString('base64');

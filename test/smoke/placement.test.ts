@@ -15,7 +15,7 @@ const waits = '-';
 
 describe('smoke: instance placement', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'placing', subnet: 152, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'placing', members: 3, prepare: applyImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const patch = (object: string, spec: object) =>
     cluster().kubectl(['patch', object, '--type=merge', '-p', JSON.stringify({ spec })]);

@@ -17,7 +17,7 @@ import { eventually } from '../support/eventually.ts';
 describe('smoke: the loss of the quorum', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'quorum', subnet: 22, members: 3 });
+  const cluster = useTestCluster({ name: 'quorum', members: 3 });
   const member = (index: number): LabMember => cluster().lab.member(index);
   const recover = (index: number): Promise<string> =>
     musterdCluster(member(index), ['recover-from-quorum-loss', '--yes']);

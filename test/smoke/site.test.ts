@@ -3,7 +3,7 @@ import { useExampleSite } from '../support/declared/use-example-site.ts';
 describe('smoke: two clusters from one Git repository with encrypted Secrets', function () {
   this.timeout(900_000);
   useExampleSite('docs/how-to/site.md', {
-    paris: { name: 'sparis', subnet: 29, hosts: 2 },
-    rome: { name: 'srome', subnet: 30, hosts: 2 },
+    paris: { name: 'sparis', hosts: 2 },
+    rome: { name: 'srome', hosts: 2 },
   });
 });

@@ -17,7 +17,6 @@ describe('smoke: members save and restore their own disks', function () {
   this.bail(true); // each case continues from the previous one
   const cluster = useTestCluster({
     name: 'stream',
-    subnet: 109,
     members: 2,
     prepare: applyImage,
     // Gives each member its own mounts, as if they were separate hosts.

@@ -20,7 +20,7 @@ const chain = ['db', 'app', 'proxy'];
 describe('smoke: what the cluster survives', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each case continues where the one before it ended
-  const cluster = useTestCluster({ name: 'survive', subnet: 238, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'survive', members: 3, prepare: applyImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const attempt = (line: string, input = '') => tryMuster(cluster(), line.split(' '), { input });
   const on = (member: string, name: string, spec: Partial<InstanceSpec> = {}) =>

@@ -16,7 +16,7 @@ import {
 
 describe('smoke: two tenants on one member', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'tenants', subnet: 224, members: 1 });
+  const cluster = useTestCluster({ name: 'tenants', members: 1 });
   let red: Tenant;
   let blue: Tenant;
 

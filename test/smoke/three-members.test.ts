@@ -13,7 +13,7 @@ import { applyNetwork, launchGuests, reaches, untilReaches } from '../support/wo
 describe('smoke: three members on a VXLAN bridge', function () {
   this.timeout(3 * healingWaitMs);
   this.bail(true); // each case continues from the previous one
-  const cluster = useTestCluster({ name: 'smthree', subnet: 58, members: 3, prepare: turnHealingOn });
+  const cluster = useTestCluster({ name: 'smthree', members: 3, prepare: turnHealingOn });
   const { muster, inside } = usePrompt(cluster);
   const patch = (name: string, spec: object) =>
     cluster().kubectl(['patch', 'instance', name, '--type=merge', '-p', JSON.stringify({ spec })]);

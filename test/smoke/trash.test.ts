@@ -26,7 +26,6 @@ describe('smoke: the trash of a new cluster', function () {
   this.bail(true); // each case continues from the previous one
   const cluster = useTestCluster({
     name: 'trash',
-    subnet: 76,
     members: 1,
     prepare: applyImage,
   });

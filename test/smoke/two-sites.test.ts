@@ -10,8 +10,8 @@ import { assertNeverTwice, cutPower } from '../support/workloads/replication.ts'
 describe('smoke: two sites that share a directory in Git, beside forced applies', function () {
   this.timeout(clusterTimeoutMs);
   const open = useTwoSites({
-    a: { name: 'dsma', subnet: 89, members: 1 },
-    b: { name: 'dsmb', subnet: 90, members: 1 },
+    a: { name: 'dsma', members: 1 },
+    b: { name: 'dsmb', members: 1 },
   });
 
   it('fails over for good, although the manifest of the standby is unchanged', async () => {

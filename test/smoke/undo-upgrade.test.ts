@@ -3,5 +3,5 @@ import { testRoundTrip } from '../support/upgrade/round-trip.ts';
 describe('smoke: an upgrade can be undone', function () {
   this.timeout(900_000);
   this.bail(true); // each case continues from the previous one
-  testRoundTrip({ name: 'undoup', subnet: 3, isWhole: false });
+  testRoundTrip({ name: 'undoup', isWhole: false });
 });

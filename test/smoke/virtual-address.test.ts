@@ -6,14 +6,14 @@ import { claimCheckoutNumber } from '../../scripts/lab/checkout.ts';
 import { tryCommand } from '../../scripts/lab/run-command.ts';
 import { describeNetwork, type LabMember } from '../../scripts/lab/spec.ts';
 import { members } from '../../src/api/generated/resources.ts';
+import { claimSubnet } from '../../scripts/lab/claim-subnet.ts';
 
-const subnet = 71;
-const address = `${describeNetwork({ checkout: claimCheckoutNumber(), subnet })}.100`;
+const address = `${describeNetwork({ checkout: claimCheckoutNumber(), subnet: claimSubnet('vip') })}.100`;
 const virtualAddress = { address };
 
 describe('smoke: the virtual address', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'vip', subnet, members: 3 });
+  const cluster = useTestCluster({ name: 'vip', members: 3 });
   const wanted = { address };
 
   async function holders(): Promise<readonly LabMember[]> {

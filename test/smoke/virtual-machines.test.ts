@@ -10,7 +10,7 @@ import { waitUntilSettled } from '../support/workloads/moves.ts';
 describe('smoke: a VM on two members', function () {
   this.timeout(2 * bootMs);
   this.bail(true); // each case continues from the previous one
-  const cluster = useTestCluster({ name: 'smvm', subnet: 56, members: 2, prepare: importMachineImage });
+  const cluster = useTestCluster({ name: 'smvm', members: 2, prepare: importMachineImage });
   const { muster } = usePrompt(cluster);
   const { patch, sh, untilReady } = driveMachine(cluster, 'vm');
   // Without the page cache, the checksum is that of the disk.

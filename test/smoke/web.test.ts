@@ -13,7 +13,7 @@ import { applyImage } from '../support/workloads/instances.ts';
 
 describe('smoke: a rollout on the web page', function () {
   this.timeout(240_000);
-  const cluster = useTestCluster({ name: 'smweb', subnet: 237, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'smweb', members: 1, prepare: applyImage });
   const flow = useBrowser(cluster);
 
   flow(

@@ -13,7 +13,7 @@ import { applyNetwork, launchGuests, untilReaches, type Guest } from '../support
 describe('smoke: two differently configured hosts, and a leader that becomes their witness', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each case continues from the previous one
-  const cluster = useTestCluster({ name: 'smwit', subnet: 83, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'smwit', members: 3, prepare: applyImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const refusalOf = async (line: string) => (await tryMuster(cluster(), line.split(' '))).stderr;
   const untilPartsOn = (names: readonly string[]) =>

@@ -45,7 +45,6 @@ export async function openStage(random: Random): Promise<Stage> {
   const programs = { former: [await buildFormerMusterd()], present: musterdProgram() };
   const faulty = await openFaultCluster({
     name: 'soak',
-    subnet: 226,
     memberCount,
     diskMiB: 8_192,
     program: ({ name }) => (upgraded.has(name) ? programs.present : programs.former),

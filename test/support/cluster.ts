@@ -75,9 +75,8 @@ export interface TestCluster {
 }
 
 export interface TestClusterOptions {
-  /** At most 7 characters, different for each file of tests, as is the subnet. */
+  /** At most 7 characters, different for each file of tests. */
   readonly name: string;
-  readonly subnet: number;
   readonly members: number;
   /** Extra arguments of `musterd run`; the directory is the cluster's own, and removed with it. */
   readonly runArguments?: (member: LabMember, directory: string) => readonly string[];
@@ -122,7 +121,6 @@ export async function startTestCluster(options: Omit<TestClusterOptions, 'prepar
   const { runArguments, runtime } = options;
   const lab = createLab({
     name: options.name,
-    subnet: options.subnet,
     directory: path.join(claim.directory, 'members'),
     ...(runArguments === undefined
       ? {}

@@ -28,7 +28,6 @@ export async function runReal(actions: Actions, history: History, logDirectory?:
   const program = musterdProgram();
   const cluster = await startTestCluster({
     name: 'explore',
-    subnet: 249,
     members: members.length,
     runtime: (member) => ({
       program,

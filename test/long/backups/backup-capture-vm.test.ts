@@ -7,7 +7,7 @@ import { bootMs, driveMachine, importMachineImage } from '../../support/workload
 
 describe('long: a backup captures a VM', function () {
   this.timeout(3 * bootMs);
-  const cluster = useTestCluster({ name: 'capvm', subnet: 72, members: 1, prepare: importMachineImage });
+  const cluster = useTestCluster({ name: 'capvm', members: 1, prepare: importMachineImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const vm = driveMachine(cluster, 'vm');
   const copy = driveMachine(cluster, 'copy');

@@ -20,7 +20,7 @@ import {
 describe('long: backup drills', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each goes on where the one before it ended
-  const cluster = useTestCluster({ name: 'drills', subnet: 74, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'drills', members: 1, prepare: applyImage });
   const muster = (...args: readonly string[]) => runMuster(cluster(), args);
   const patch = (kind: string, name: string, spec: object) =>
     cluster().kubectl(['patch', kind, name, '--type=merge', '-p', JSON.stringify({ spec })]);
@@ -147,7 +147,7 @@ describe('long: backup drills', function () {
 
 describe('long: backup drills in a cluster of three', function () {
   this.timeout(2 * clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'drills3', subnet: 75, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'drills3', members: 3, prepare: applyImage });
   const muster = (...args: readonly string[]) => runMuster(cluster(), args);
   const listNamespaces = () => cluster().kubectl(['get', 'namespaces', '-o=name']);
 

@@ -24,7 +24,7 @@ const moments = {
 describe('long: faults during incremental backups', function () {
   this.timeout(600_000);
   this.bail(true); // each test continues from the previous one
-  const cluster = useTestCluster({ name: 'bfault', subnet: 82, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'bfault', members: 1, prepare: applyImage });
   let bucket: FaultyBucket;
   const client = () => ({ kubectlEnv: { ...cluster().kubectlEnv, ...bucket.variables } });
   const muster = (...words: readonly string[]) => runMuster(client(), words);

@@ -27,7 +27,7 @@ describe("long: backups to Ceph's S3 gateway, and the loss of the shared pool th
   this.bail(true); // each goes on where the one before it ended
   // Before the cluster, which hands them on to every command.
   before(() => Object.assign(process.env, variables));
-  const cluster = useTestCluster({ name: 'bucket', subnet: 235, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'bucket', members: 1, prepare: applyImage });
   const muster = (...words: readonly string[]) => runMuster(cluster(), words);
   const key = (): readonly string[] => ['--key-file', path.join(cluster().directory, 'backup.key')];
   const readSums = () => muster('exec', 'db', '--', 'md5sum', '/large', '/data/rows');

@@ -1,3 +1,3 @@
 import { describeDatabase } from '../../support/workloads/describe-database.ts';
 
-describeDatabase('btrfs', 8);
+describeDatabase('btrfs');

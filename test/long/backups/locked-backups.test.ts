@@ -6,7 +6,7 @@ import { describeBreakIn } from '../../support/workloads/describe-break-in.ts';
 describe('long: locked backups of PostgreSQL under load', function () {
   this.timeout(1_200_000);
   this.bail(true); // each case continues from the previous one
-  const cluster = useTestCluster({ name: 'lockdb', subnet: 25, members: 1 });
+  const cluster = useTestCluster({ name: 'lockdb', members: 1 });
   const database = new Database({ scale: 5, files: 1_000 });
   let expected: readonly string[] = [];
   before(async () => {

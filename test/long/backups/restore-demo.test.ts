@@ -27,7 +27,6 @@ describe('long: a backup of the demo is restored on new hosts', function () {
   this.bail(true); // each goes on where the one before it ended
   const cluster = useTestCluster({
     name: 'restore',
-    subnet: 234,
     members: 3,
     // As in "npm start", also after the restore: the manifests must find nothing to undo.
     runArguments: ({ name }, directory) =>

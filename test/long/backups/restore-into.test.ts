@@ -21,7 +21,7 @@ const neverAborted = new AbortController().signal;
 describe('long: restoring into the running cluster', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each test continues from the previous one
-  const cluster = useTestCluster({ name: 'reover', subnet: 198, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'reover', members: 2, prepare: applyImage });
   const { held, muster, restore, tryRestore, request, finish, listNames, runOnDisk, describeDisks } =
     useBackedUpInstance(cluster);
 
@@ -257,7 +257,7 @@ describe('long: restoring into the running cluster', function () {
 
 describe('long: restoring a virtual machine into the running cluster', function () {
   this.timeout(3 * bootMs);
-  const cluster = useTestCluster({ name: 'reinvm', subnet: 199, members: 1, prepare: importMachineImage });
+  const cluster = useTestCluster({ name: 'reinvm', members: 1, prepare: importMachineImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const vm = driveMachine(cluster, 'vm');
 

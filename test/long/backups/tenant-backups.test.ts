@@ -13,7 +13,7 @@ import { applyImage, applyInstances } from '../../support/workloads/instances.ts
 describe('long: the backups of a tenant', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each continues where the previous one ended
-  const cluster = useTestCluster({ name: 'points', subnet: 46, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'points', members: 1, prepare: applyImage });
   const at = (name: string): string => path.join(cluster().directory, name);
   const ann = () => ({ kubectlEnv: { ...cluster().kubectlEnv, KUBECONFIG: at('ann.kubeconfig') } });
   const admin = (...words: string[]) => runMuster(cluster(), words);

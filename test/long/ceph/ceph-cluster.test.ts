@@ -27,7 +27,6 @@ describe('long: three members on a Ceph of three OSDs', function () {
   let ceph: TestCeph;
   const open = useTestCluster({
     name: 'cephcl',
-    subnet: 212,
     members: 3,
     async prepare(cluster) {
       ceph = await startCeph({ name: 'cephcl', address: `${describeNetwork(cluster.lab.spec)}.1`, osds: 3 });

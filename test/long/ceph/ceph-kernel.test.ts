@@ -7,6 +7,7 @@ import { runInGuest } from '../../../scripts/lab/run-in-guest.ts';
 import { describeNetwork } from '../../../scripts/lab/spec.ts';
 import { describeCapsInOsdPool } from '../../support/ceph/ceph-users.ts';
 import { startCeph } from '../../support/ceph/ceph.ts';
+import { claimSubnet } from '../../../scripts/lab/claim-subnet.ts';
 
 const limitMs = 20 * 60_000;
 
@@ -16,7 +17,7 @@ describe('long: the kernel as the client of Ceph, on a host that QEMU emulates',
   it('passes every case of test/guest/rbd.ts', async () => {
     await using stack = new AsyncDisposableStack();
     const checkout = claimCheckoutNumber();
-    const network = describeNetwork({ checkout, subnet: 207 });
+    const network = describeNetwork({ checkout, subnet: claimSubnet('rbd') });
     const tap = `ms${checkout}-rbd`;
     const ip = (line: string) => runCommand('ip', line.split(' '));
     await ip(`tuntap add ${tap} mode tap`);

@@ -4,5 +4,5 @@ import { bootMs } from '../../support/workloads/machines.ts';
 
 describe('long: a VM on Ceph RBD', function () {
   this.timeout(2 * bootMs);
-  testSharedLiveMoves(useCephCluster({ shared: 'ceph' }, { name: 'cephlive', subnet: 246, members: 3 }));
+  testSharedLiveMoves(useCephCluster({ shared: 'ceph' }, { name: 'cephlive', members: 3 }));
 });

@@ -12,7 +12,6 @@ describe('long: a virtual machine on Ceph', function () {
     { shared: 'ceph', files: 'cephfs' },
     {
       name: 'cephvm',
-      subnet: 206,
       members: 2,
       prepare: importMachineImage,
     },

@@ -13,10 +13,7 @@ import { findTraces } from '../../support/workloads/moves.ts';
 
 describe('long: moves into Ceph and out of it', function () {
   this.timeout(300_000);
-  const cluster = useCephCluster(
-    { shared: 'ceph' },
-    { name: 'cephmv', subnet: 214, members: 2, prepare: applyImage },
-  );
+  const cluster = useCephCluster({ shared: 'ceph' }, { name: 'cephmv', members: 2, prepare: applyImage });
   const { muster, inside } = usePrompt(cluster);
 
   before(async () => {

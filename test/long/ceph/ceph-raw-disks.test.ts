@@ -18,7 +18,6 @@ describe('long: the raw disks of a VM on Ceph', function () {
   let ceph: TestCeph;
   const cluster = useTestCluster({
     name: 'cephraw',
-    subnet: 215,
     members: 1,
     async prepare(own) {
       ceph = await startCeph({ name: 'cephraw', address: `${describeNetwork(own.lab.spec)}.1`, osds: 1 });

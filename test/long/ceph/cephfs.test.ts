@@ -23,10 +23,7 @@ int main(int count, char **words) {
 }`;
 
 describe('long: a volume on CephFS', () => {
-  const cluster = useCephCluster(
-    { shared: 'cephfs' },
-    { name: 'cfs', subnet: 205, members: 2, prepare: applyImage },
-  );
+  const cluster = useCephCluster({ shared: 'cephfs' }, { name: 'cfs', members: 2, prepare: applyImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '), { timeoutMs: 90_000 });
   const a = driveMachine(cluster, 'a');
   const b = driveMachine(cluster, 'b');

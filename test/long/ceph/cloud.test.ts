@@ -24,7 +24,7 @@ const page = 'docs/how-to/cloud.md';
 describe('long: a cloud set up on fresh Debian 13 hosts, as documented', function () {
   this.timeout(20 * 60_000);
   this.bail(true); // each goes on where the one before it ended
-  const lab = new BareHosts('cloud', 224);
+  const lab = new BareHosts('cloud');
   const n1 = lab.host(1);
   const n2 = lab.host(2);
   const n3 = lab.host(3);

@@ -29,7 +29,7 @@ describe('long: the Ceph that one member runs', function () {
       await sendSignal(one, 'SIGKILL');
     for (const one of disks) await runCommand('losetup', ['--detach', one]);
   });
-  const cluster = useTestCluster({ name: 'ownceph', subnet: 226, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'ownceph', members: 1, prepare: applyImage });
   const { muster, refused, inside } = usePrompt(cluster);
   const member = () => cluster().lab.member(1);
   const own = (...names: readonly string[]) => path.join(member().dataDirectory, 'ceph', ...names);

@@ -24,7 +24,6 @@ describe('a certificate from an ACME CA on three members', function () {
   after(() => running.disposeAsync());
   const cluster = useTestCluster({
     name: 'renewal',
-    subnet: 183,
     members: 3,
     async prepare(started) {
       pebble = running.use(

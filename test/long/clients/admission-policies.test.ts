@@ -21,7 +21,7 @@ describe('long: admission policies beside the real kube-apiserver', function () 
   before(async () => {
     const report = () => undefined;
     await fetchKubeApiserver(report);
-    const cluster = stack.use(await startBenchCluster({ name: 'vap', subnet: 99, members: 1, report }));
+    const cluster = stack.use(await startBenchCluster({ name: 'vap', members: 1, report }));
     const connect = (at: Awaited<ReturnType<typeof leaderTarget>>) =>
       stack.adopt(createTestClient(at.url, at), (client) => client.close());
     kube = connect((await startKubeApiserver(stack, cluster)).at);

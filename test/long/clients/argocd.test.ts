@@ -32,7 +32,7 @@ describe("long: Argo CD's application controller and repo server", function () {
   this.bail(true); // each test continues where the previous one ended
   const started = new AsyncDisposableStack();
   after(() => started.disposeAsync()); // before the cluster goes, whose network namespace they use
-  const cluster = useTestCluster({ name: 'argocd', subnet: 53, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'argocd', members: 1, prepare: applyImage });
   let repository: TestRepository;
   let revision = '';
   let argo: ArgoCd | undefined;

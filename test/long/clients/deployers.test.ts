@@ -16,7 +16,7 @@ const fixtures = path.join(root, 'test/fixtures/deployers');
 /** They change something, wait by their own rules, and tell people that it is done: then it has to be. */
 describe('long: programs that deploy and wait', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'deploy', subnet: 51, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'deploy', members: 1, prepare: applyImage });
 
   const stateOf = async (name: string): Promise<string | undefined> =>
     (await cluster().get(instances, name)).status?.state;

@@ -37,7 +37,7 @@ describe('long: a Git repository of 200 objects on three members', function () {
   let repository: TestRepository;
   /** The one that is asked. */
   let member = 1;
-  const cluster = useTestCluster({ name: 'gitops', subnet: 188, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'gitops', members: 3, prepare: applyImage });
 
   before(async () => {
     server = await startGitServer({ host: `${describeNetwork(cluster().lab.spec)}.1` });

@@ -12,7 +12,7 @@ import { applyImage, buildInstance, waitUntilReady } from '../../support/workloa
 
 describe('long: kubectl in an instance on another member', function () {
   this.timeout(600_000);
-  const cluster = useTestCluster({ name: 'kubesh', subnet: 120, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'kubesh', members: 2, prepare: applyImage });
   const { muster, inside } = usePrompt(cluster);
 
   before(async () => {

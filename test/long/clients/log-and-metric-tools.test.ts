@@ -35,7 +35,7 @@ function start(program: string, args: readonly string[], env: NodeJS.ProcessEnv)
 
 describe('long: stern and Prometheus', function () {
   this.timeout(240_000);
-  const cluster = useTestCluster({ name: 'stern', subnet: 148, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'stern', members: 2, prepare: applyImage });
   const say = (name: string, line: string) =>
     cluster().kubectl(['exec', name, '--', 'sh', '-c', `echo ${line} >/dev/console`]);
 

@@ -12,7 +12,7 @@ import { applyImage, listInstances, readContainers } from '../../support/workloa
 describe('long: OpenTofu with the kubernetes provider', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each test continues where the previous one ended
-  const cluster = useTestCluster({ name: 'tofu', subnet: 54, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'tofu', members: 1, prepare: applyImage });
 
   function tofu(command: string, ...args: string[]): Promise<string> {
     const { directory, kubectlEnv } = cluster();

@@ -7,6 +7,6 @@ describe('long: the pages of the docs', function () {
 
   for (const { file, steps } of listPages()) {
     if (steps.length === 0 || file in runElsewhere) continue;
-    it(`runs every documented command of ${file}`, () => tryPage(file, { name: 'pages', subnet: 243 }));
+    it(`runs every documented command of ${file}`, () => tryPage(file, { name: 'pages' }));
   }
 });

@@ -5,7 +5,7 @@ import { useTestCluster } from '../../support/cluster.ts';
 
 describe('long: the web page with hostile texts', function () {
   this.timeout(1_200_000);
-  const cluster = useTestCluster({ name: 'webk', subnet: 108, members: 1 });
+  const cluster = useTestCluster({ name: 'webk', members: 1 });
   const flow = useBrowser(cluster);
 
   flow('shows hostile text in every field of every kind as plain text', 'account', (visit) =>

@@ -8,7 +8,7 @@ import { bootMs, driveMachine, importMachineImage } from '../../support/workload
 
 describe('the web page: a virtual machine', function () {
   this.timeout(2 * bootMs);
-  const cluster = useTestCluster({ name: 'webv', subnet: 178, members: 1, prepare: importMachineImage });
+  const cluster = useTestCluster({ name: 'webv', members: 1, prepare: importMachineImage });
   const flow = useBrowser(cluster);
   const machine = driveMachine(cluster, 'vm');
 

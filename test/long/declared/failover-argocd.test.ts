@@ -44,8 +44,8 @@ describe('long: an automatic failover to a site that runs under Argo CD, beside 
   this.bail(true); // each test continues where the previous one ended
   describeFailover(
     useTwoSites({
-      a: { name: 'dfra', subnet: 87, members: 1 },
-      b: { name: 'dfrb', subnet: 88, members: 1 },
+      a: { name: 'dfra', members: 1 },
+      b: { name: 'dfrb', members: 1 },
       startStandby,
     }),
     'commands',

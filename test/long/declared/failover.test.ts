@@ -5,7 +5,7 @@ describe('long: an automatic failover between two sites that run from Git, besid
   this.timeout(400_000);
   this.bail(true); // each test continues where the previous one ended
   describeFailover(
-    useTwoSites({ a: { name: 'dfoa', subnet: 85, members: 1 }, b: { name: 'dfob', subnet: 86, members: 1 } }),
+    useTwoSites({ a: { name: 'dfoa', members: 1 }, b: { name: 'dfob', members: 1 } }),
     'commits',
   );
 });

@@ -24,7 +24,6 @@ describe('long: healing in a cluster that runs from Git, beside forced applies',
   this.bail(true); // each test continues where the previous one ended
   const open = useDeclaredCluster({
     name: 'dheal',
-    subnet: 91,
     members: 3,
     cluster: { offlineThresholdSeconds: 11, healingThresholdSeconds: 11 },
     listObjects: () => ({

@@ -21,7 +21,6 @@ describe('long: the restore of a cluster that runs from Git, beside forced appli
   this.bail(true); // each test continues where the previous one ended
   const open = useDeclaredCluster({
     name: 'drest',
-    subnet: 92,
     members: 2,
     listObjects: (cluster) => ({
       ...database,

@@ -5,8 +5,8 @@ describe('long: the example site on five hosts', function () {
   this.timeout(1_200_000);
   this.bail(true); // each test continues where the previous one ended
   const { site, recovery, query } = useExampleSite('docs/how-to/site.md', {
-    paris: { name: 'lparis', subnet: 37, hosts: 3 },
-    rome: { name: 'lrome', subnet: 38, hosts: 2 },
+    paris: { name: 'lparis', hosts: 3 },
+    rome: { name: 'lrome', hosts: 2 },
   });
 
   it('comes back with its data and its link after every host of paris is destroyed', async () => {

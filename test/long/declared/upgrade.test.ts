@@ -13,7 +13,7 @@ import { startGitServer, type TestRepository } from '../../support/servers/git-s
 
 describe('long: a rolling upgrade of a cluster that runs from Git, beside forced applies', function () {
   this.timeout(20 * 60_000);
-  const lab = new BareHosts('dupgr', 93);
+  const lab = new BareHosts('dupgr');
   const hosts = [lab.host(1), lab.host(2), lab.host(3)] as const;
   const [n1, n2, n3] = hosts;
   const onEach = (script: string) => Promise.all(hosts.map(async (host) => (await host.run(script)).trim()));

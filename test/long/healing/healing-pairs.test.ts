@@ -27,7 +27,7 @@ const moments: Record<string, ((seen: Instance) => boolean) | undefined> = {
 
 describe('long: healing and every other disruption', function () {
   this.timeout(30 * 60_000);
-  const cluster = useTestCluster({ name: 'hpairs', subnet: 70, members: 3, prepare: prepareDisruptions });
+  const cluster = useTestCluster({ name: 'hpairs', members: 3, prepare: prepareDisruptions });
 
   it('ends with one running instance and its data', async () => {
     const muster = (line: string) => runMuster(cluster(), line.split(' '));

@@ -25,7 +25,7 @@ import { buildInstance } from '../../support/workloads/instances.ts';
 
 describe('long: healing', function () {
   this.timeout(3 * healingWaitMs);
-  const open = useTestCluster({ name: 'heals', subnet: 144, members: 3, prepare: turnHealingOn });
+  const open = useTestCluster({ name: 'heals', members: 3, prepare: turnHealingOn });
   const third = () => open().lab.member(3);
   const isElsewhere = (member: string): boolean => member !== 'n3';
   const outlastLease = () => delay(runLeaseMs + 5_000);

@@ -28,7 +28,7 @@ const pools = ['local', 'fast'];
 // Each instance is called as its pool is. The cluster of the tests itself fails if one ever ran twice.
 describe('long: healing from copies on other members', function () {
   this.timeout(3 * healingWaitMs);
-  const open = useTestCluster({ name: 'standby', subnet: 211, members: 3, prepare: prepareMoves });
+  const open = useTestCluster({ name: 'standby', members: 3, prepare: prepareMoves });
   const change = (name: string, spec: object) =>
     open().kubectl(['patch', 'instance', name, '--type=merge', '-p', JSON.stringify({ spec })]);
   const until = (name: string, isSo: (status: InstanceStatus) => boolean) =>

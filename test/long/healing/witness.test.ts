@@ -27,7 +27,6 @@ describe('long: PostgreSQL on two hosts, with a witness that is 50 ms away and h
   after(() => Promise.all([database.endLoad(), delays.disposeAsync()]));
   const cluster = useTestCluster({
     name: 'witness',
-    subnet: 84,
     members: 2,
     runtime: ({ name }) =>
       name === 'n3' ? { launcher: ['unshare', '--mount', 'sh', '-ec', hideScript, 'sh'] } : undefined,

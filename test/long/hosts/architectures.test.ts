@@ -29,7 +29,6 @@ describe('long: a member of another architecture', function () {
   });
   const cluster = useTestCluster({
     name: 'arch',
-    subnet: 154,
     members: 1,
     prepare: applyImage,
     // In the place of this Node and the sources.

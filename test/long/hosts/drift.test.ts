@@ -53,7 +53,7 @@ const cases: Readonly<Record<NetworkSpec['type'], readonly Case[] | string>> = {
 
 describe('long: drift of every type of network and device', function () {
   this.timeout(20 * 60_000);
-  const cluster = useTestCluster({ name: 'drifts', subnet: 119, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'drifts', members: 2, prepare: applyImage });
   const { muster } = usePrompt(cluster);
   const host = () => describeFirstHost(cluster());
   const patch = (target: string, spec: object) =>

@@ -23,7 +23,6 @@ describe('long: a fault is reported, leaves no partial state, and clears when it
   const open = useTestCluster({
     name: 'causes',
     hasTrash: false,
-    subnet: 141,
     members: 2,
     prepare: applyImage,
     // With mounts of its own, so that a tool can be taken from it alone.

@@ -34,7 +34,7 @@ const setUpScript = `
 describe('long: the package stops instances when the host shuts down', function () {
   this.timeout(30 * 60_000);
   this.bail(true); // each test continues with the host of the one before
-  const lab = new BareHosts('shutdown', 229);
+  const lab = new BareHosts('shutdown');
   const host = lab.host(1);
   const work = describeTestDirectory('shutdown-packages');
   let file: string;

@@ -30,7 +30,7 @@ const seedScript = `
 
 describe('long: hosts from MAAS', function () {
   this.timeout(20 * 60_000);
-  const hosts = new BareHosts('maas', 241);
+  const hosts = new BareHosts('maas');
   const reader = path.join(hosts.sharedDirectory, '..', 'reader');
   const kubeconfig = path.join(reader, 'rack.kubeconfig');
   const machines: readonly MaasMachine[] = [

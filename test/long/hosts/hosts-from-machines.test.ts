@@ -18,7 +18,7 @@ import { applyImage } from '../../support/workloads/instances.ts';
 
 describe('long: hosts that are virtual machines', function () {
   this.timeout(90 * 60_000);
-  const cluster = useTestCluster({ name: 'vmhost', subnet: 240, members: 1 });
+  const cluster = useTestCluster({ name: 'vmhost', members: 1 });
 
   before(async () => {
     // They reach no mirror.

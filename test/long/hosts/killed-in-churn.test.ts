@@ -37,7 +37,6 @@ describe(`long: musterd killed ${kills} times during a churn (MUSTER_TEST_SEED=$
   const open = useTestCluster({
     name: 'killed',
     hasTrash: false,
-    subnet: 140,
     members: 1,
     prepare: applyImage,
   });

@@ -32,7 +32,7 @@ async function readScript(heading: (typeof headings)[number]): Promise<string> {
 
 describe('long: install with npm', function () {
   this.timeout(30 * 60_000);
-  const lab = new BareHosts('npm', 237);
+  const lab = new BareHosts('npm');
   const host = lab.host(1);
   const work = describeTestDirectory('npm-install');
   const upper = path.join(work, 'upper');

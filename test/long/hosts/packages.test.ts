@@ -31,7 +31,7 @@ const key = 'packages@example.org';
 
 describe('long: packages', function () {
   this.timeout(30 * 60_000);
-  const lab = new BareHosts('package', 232);
+  const lab = new BareHosts('package');
   const host = lab.host(1);
   const work = describeTestDirectory('packages');
   const env = { ...process.env, GNUPGHOME: path.join(work, 'gpg') };

@@ -51,7 +51,7 @@ function webServer(version: string): TestImage {
 describe('long: application containers', function () {
   this.timeout(300_000);
   let registry: TestRegistry;
-  const cluster = useTestCluster({ name: 'oci', subnet: 200, members: 2 });
+  const cluster = useTestCluster({ name: 'oci', members: 2 });
   const muster = (line: string, ...more: string[]) => runMuster(cluster(), [...line.split(' '), ...more]);
   const inside = (name: string, script: string) => muster(`exec ${name} -- sh -c`, script);
   const get = (name: string) => cluster().get(instances, name);

@@ -23,7 +23,7 @@ const memoryLimit =
 
 describe('long: a Debian container with systemd', function () {
   this.timeout(40 * 60_000);
-  const cluster = useTestCluster({ name: 'debian', subnet: 151, members: 1 });
+  const cluster = useTestCluster({ name: 'debian', members: 1 });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const shell = async (name: string, input: string) =>
     (await runMuster(cluster(), ['shell', name], { input })).trim();

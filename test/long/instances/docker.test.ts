@@ -13,7 +13,6 @@ describe('long: Docker in an instance', function () {
   this.bail(true); // each case continues from the previous one
   const cluster = useTestCluster({
     name: 'docker',
-    subnet: 116,
     members: 3,
     prepare: turnHealingOn,
   });

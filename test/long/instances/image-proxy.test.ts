@@ -29,7 +29,7 @@ const layOut = `
   incus-simplestreams add ../unified.tar.xz`;
 
 describe('long: images from incus-simplestreams through tinyproxy', () => {
-  const cluster = useTestCluster({ name: 'imgproxy', subnet: 227, members: 2 });
+  const cluster = useTestCluster({ name: 'imgproxy', members: 2 });
   const muster = (line: string): Promise<string> => runMuster(cluster(), line.split(' '));
   const inWork = (...names: readonly string[]): string => path.join(cluster().directory, 'images', ...names);
   const downloads: string[] = [];

@@ -15,7 +15,7 @@ const readiness = { command: ['sh', '-c', '[ "$(hostname)" != db-0 ] || ! grep -
 describe('cluster: an in-place rollout of containers', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each test continues where the previous one ended
-  const cluster = useTestCluster({ name: 'rollout', subnet: 137, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'rollout', members: 3, prepare: applyImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const run = (name: string, script: string) =>
     runMuster(cluster(), ['exec', name, '--', 'sh', '-c', script]);

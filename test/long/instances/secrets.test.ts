@@ -16,7 +16,7 @@ const inputs = {
 
 describe('long: Secrets in a VM', function () {
   this.timeout(2 * bootMs);
-  const cluster = useTestCluster({ name: 'secvm', subnet: 62, members: 2, prepare: importMachineImage });
+  const cluster = useTestCluster({ name: 'secvm', members: 2, prepare: importMachineImage });
   const { patch, sh, until, untilReady, untilTold, untilTrue } = driveMachine(cluster, 'vm');
   const canary = createCanary();
   const setSecret = (version: number, more = {}) =>
@@ -88,13 +88,13 @@ describe('long: Secrets in a VM', function () {
   });
 });
 
-for (const [what, type, subnet] of [
-  ['container', 'container', 63],
-  ['VM', 'virtual-machine', 64],
+for (const [what, type, name] of [
+  ['container', 'container', 'secbox'],
+  ['VM', 'virtual-machine', 'secvm'],
 ] as const) {
   describe(`long: Secrets in a Debian ${what} with systemd and cloud-init`, function () {
     this.timeout(60 * 60_000);
-    const cluster = useTestCluster({ name: `sec${subnet}`, subnet, members: 1 });
+    const cluster = useTestCluster({ name, members: 1 });
     const { sh, untilTrue } = driveMachine(cluster, 'debian');
     const sshKey = (name: string) => `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${name.repeat(43)} ${name}`;
     const values = {

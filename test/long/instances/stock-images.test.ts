@@ -30,7 +30,6 @@ describe('long: images that rely on cloud-init and netplan', function () {
   });
   const cluster = useTestCluster({
     name: 'stock',
-    subnet: 139,
     members: 1,
     runtime: () =>
       previous === undefined ? undefined : { program: [path.join(previous, 'build/bin/musterd')] },

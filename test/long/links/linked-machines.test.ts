@@ -20,8 +20,8 @@ import {
 describe('long: transferring a VM to a linked cluster', function () {
   this.timeout(2 * bootMs);
   const open = useLinkedClusters({
-    a: { name: 'xvma', subnet: 100, members: 1, prepare: importMachineImage },
-    b: { name: 'xvmb', subnet: 101, members: 1 },
+    a: { name: 'xvma', members: 1, prepare: importMachineImage },
+    b: { name: 'xvmb', members: 1 },
   });
   const inA = driveMachine(() => open().a, 'vm');
   const inB = driveMachine(() => open().b, 'vm');
@@ -62,8 +62,8 @@ describe('long: transferring a VM to a linked cluster', function () {
 describe('long: a virtual machine moves live to a linked cluster', function () {
   this.timeout(2 * bootMs);
   const open = useLinkedClusters({
-    a: { name: 'xlva', subnet: 102, members: 1, prepare: importMachineImage },
-    b: { name: 'xlvb', subnet: 103, members: 1 },
+    a: { name: 'xlva', members: 1, prepare: importMachineImage },
+    b: { name: 'xlvb', members: 1 },
   });
   const held: { cluster?: TestCluster; assertWhole?: () => Promise<void> } = {};
   const here = (): TestCluster => held.cluster ?? open().a;

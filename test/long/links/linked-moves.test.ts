@@ -19,8 +19,8 @@ import { assertNeverTwice, letIn, untilSnapshots, untilStates } from '../../supp
 describe('long: copies and moves between linked clusters', function () {
   this.timeout(400_000);
   const open = useLinkedClusters({
-    a: { name: 'xcopa', subnet: 106, members: 2, prepare: prepareMoves },
-    b: { name: 'xcopb', subnet: 107, members: 1 },
+    a: { name: 'xcopa', members: 2, prepare: prepareMoves },
+    b: { name: 'xcopb', members: 1 },
   });
   const begin = (cluster: TestCluster, name: string, spec: Omit<TransferSpec, 'of'>) =>
     cluster.apply({

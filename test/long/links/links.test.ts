@@ -31,8 +31,8 @@ describe('links between two clusters of three members', function () {
   this.timeout(240_000);
   this.bail(true); // each goes on where the one before it ended
   const both = useLinkedClusters({
-    a: { name: 'linka', subnet: 180, members: 3, groups: ['site-b'] },
-    b: { name: 'linkb', subnet: 181, members: 3, groups: ['site-a'] },
+    a: { name: 'linka', members: 3, groups: ['site-b'] },
+    b: { name: 'linkb', members: 3, groups: ['site-a'] },
   });
   const allActive = 'Active Active Active';
   const endpointOf = ({ directory }: TestCluster, link: string) =>

@@ -21,8 +21,8 @@ const inittab = `-e '1i ::respawn:/bin/sh -c "while sleep 1; do date +%s >>/cloc
 describe('long: namespace replication, failover and failback', function () {
   this.timeout(400_000);
   const open = useLinkedClusters({
-    a: { name: 'xrepa', subnet: 186, members: 3, prepare: applyImage },
-    b: { name: 'xrepb', subnet: 187, members: 3 },
+    a: { name: 'xrepa', members: 3, prepare: applyImage },
+    b: { name: 'xrepb', members: 3 },
   });
   const held = { killedAt: 0 };
   const mode = (cluster: TestCluster, verb: string, ...flags: readonly string[]) =>

@@ -15,7 +15,7 @@ describe('long: adopting an LXD cluster into Muster', function () {
   this.timeout(900_000);
   const held: { old?: LxdCluster } = {};
   after(() => held.old?.[Symbol.asyncDispose]());
-  const cluster = useTestCluster({ name: 'adclust', subnet: 218, members: 1 });
+  const cluster = useTestCluster({ name: 'adclust', members: 1 });
   const { muster, inside } = usePrompt(cluster);
   const daemon = (number: number): OldDaemon =>
     held.old?.daemons[number - 1] ?? assert.fail('it has not started');

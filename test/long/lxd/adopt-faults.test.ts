@@ -17,7 +17,7 @@ describe('long: faults and edge cases in adopting LXD instances', function () {
   this.timeout(900_000);
   const held: { old?: OldDaemon } = {};
   after(() => held.old?.stop());
-  const cluster = useTestCluster({ name: 'adfault', subnet: 219, members: 1 });
+  const cluster = useTestCluster({ name: 'adfault', members: 1 });
   const old = (): OldDaemon => held.old ?? assert.fail('it has not started');
   const { adopt, refused, lxc, insideOld, wordsOf } = useAdopt(cluster, old);
   const { attempt, muster, inside } = usePrompt(cluster);

@@ -22,7 +22,7 @@ for (const kind of ['lxd', 'incus'] as const) {
     this.timeout(600_000);
     const held: { old?: OldDaemon } = {};
     after(() => held.old?.stop());
-    const cluster = useTestCluster({ name: `ad${kind}`, subnet: kind === 'lxd' ? 215 : 216, members: 1 });
+    const cluster = useTestCluster({ name: `ad${kind}`, members: 1 });
     const old = (): OldDaemon => held.old ?? assert.fail('it has not started');
     const { adopt, refused, lxc, insideOld } = useAdopt(cluster, old);
     const { muster, inside } = usePrompt(cluster);

@@ -18,7 +18,7 @@ const compressions = ['none', 'gzip', 'bzip2', 'xz', 'lzma', 'zstd', 'squashfs']
 
 describe('long: importing LXD and Incus export files', function () {
   this.timeout(400_000);
-  const cluster = useTestCluster({ name: 'exports', subnet: 203, members: 1, prepare: prepareMoves });
+  const cluster = useTestCluster({ name: 'exports', members: 1, prepare: prepareMoves });
   const { muster, attempt, refused, inside, at, sh, findRoot, leavesNothing } = useImports(cluster);
   const listSnapshots = async (name: string) =>
     (await cluster().list(snapshots)).filter(({ spec }) => spec.of.name === name);

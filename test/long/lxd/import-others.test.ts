@@ -24,7 +24,7 @@ unprivileged: 1
 /** Proxmox is not in Debian, and LXD makes no machine without KVM: these archives are packed here as those programs do. */
 describe('long: importing dumps, root file systems and disks', function () {
   this.timeout(400_000);
-  const cluster = useTestCluster({ name: 'imports', subnet: 204, members: 1, prepare: prepareMoves });
+  const cluster = useTestCluster({ name: 'imports', members: 1, prepare: prepareMoves });
   const { muster, attempt, inside, at, sh, findRoot, leavesNothing } = useImports(cluster);
   const fails = (line: string, why: RegExp) =>
     leavesNothing(async (env) => assert.match((await attempt(line, '', env)).stderr, why));

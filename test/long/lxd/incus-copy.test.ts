@@ -1,3 +1,3 @@
 import { describeCopies } from '../../support/lxc/describe-copies.ts';
 
-describeCopies('incus', 85);
+describeCopies('incus');

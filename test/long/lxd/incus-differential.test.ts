@@ -1,3 +1,3 @@
 import { describeDifferential } from '../../support/lxc/describe-differential.ts';
 
-describeDifferential('incus', 86);
+describeDifferential('incus');

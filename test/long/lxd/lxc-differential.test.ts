@@ -1,3 +1,3 @@
 import { describeDifferential } from '../../support/lxc/describe-differential.ts';
 
-describeDifferential('lxd', 193);
+describeDifferential('lxd');

@@ -71,7 +71,7 @@ describe("long: other clients of LXD's API", function () {
   const lxcfs = path.join(tmpdir(), `muster-lxcfs-${process.pid}`, 'mount');
   before(() => startLxcfs(lxcfs));
   const runtime = () => ({ environment: { MUSTER_LXCFS_DIR: lxcfs } });
-  const cluster = useTestCluster({ name: 'lxdcli', subnet: 245, members: 1, runtime });
+  const cluster = useTestCluster({ name: 'lxdcli', members: 1, runtime });
   after(async () => {
     await stopLxcfs(lxcfs);
     await rm(path.dirname(lxcfs), { recursive: true, force: true });

@@ -1,3 +1,3 @@
 import { describeCopies } from '../../support/lxc/describe-copies.ts';
 
-describeCopies('lxd', 250);
+describeCopies('lxd');

@@ -12,7 +12,7 @@ import { applyImage, waitForState, waitUntilReady } from '../../support/workload
 /** The cases of LXD's test suites that no other test covers. */
 describe("long: instance cases from LXD's test suite", function () {
   this.timeout(300_000);
-  const cluster = useTestCluster({ name: 'lxdcase', subnet: 122, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'lxdcase', members: 1, prepare: applyImage });
   const { attempt, muster, refused, inside } = usePrompt(cluster);
   const shows = (script: string, wanted: RegExp) =>
     eventually(script, 60_000, async () => assert.match(await inside('web', script), wanted));

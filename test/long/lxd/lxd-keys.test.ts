@@ -12,7 +12,7 @@ import { eventually } from '../../support/eventually.ts';
 
 describe('long: the keys that LXD profiles use', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'keys', subnet: 73, members: 1 });
+  const cluster = useTestCluster({ name: 'keys', members: 1 });
 
   /** Runs a shell script, as a user would type it. */
   const attempt = (script: string) => {

@@ -14,7 +14,6 @@ describe("long: storage cases from LXD's test suite", function () {
   const cluster = useTestCluster({
     name: 'lxdstor',
     hasTrash: false,
-    subnet: 213,
     members: 1,
     prepare: prepareMoves,
   });

@@ -15,7 +15,7 @@ import { applyImage, buildInstance, waitUntilReady } from '../../support/workloa
 
 describe("long: exec, files, backups and the guest socket of LXD's API", function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'streams', subnet: 79, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'streams', members: 2, prepare: applyImage });
   const inData = (...parts: readonly string[]) => path.join(cluster().lab.member(1).dataDirectory, ...parts);
   const client = () => createLxdClient(inData('lxd/unix.socket'));
   const attempt = (script: string) => {

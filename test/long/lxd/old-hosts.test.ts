@@ -20,7 +20,6 @@ describe('long: LXD and Incus on the hosts of a cluster', function () {
   const cluster = useTestCluster({
     name: 'oldhost',
     hasTrash: false,
-    subnet: 208,
     members: 1,
     async prepare(started) {
       await applyImage(started);

@@ -63,7 +63,7 @@ function withoutState(config: object): object {
 
 describe("long: LXD and Incus accept what Muster's LXD API shows", function () {
   this.timeout(600_000);
-  const cluster = useTestCluster({ name: 'portab', subnet: 192, members: 1 });
+  const cluster = useTestCluster({ name: 'portab', members: 1 });
 
   for (const [kind, userAgent] of Object.entries(userAgents))
     describe(kind, () => {

@@ -3,7 +3,7 @@ import { allPairs, names, prepareDisruptions, runPairs } from '../../support/dis
 
 describe('long: every pair of disruptions, in every phase of the first', function () {
   this.timeout(20 * 60_000);
-  const cluster = useTestCluster({ name: 'pairs', subnet: 67, members: 3, prepare: prepareDisruptions });
+  const cluster = useTestCluster({ name: 'pairs', members: 3, prepare: prepareDisruptions });
 
   for (const name of names) {
     const own = allPairs.filter(([first]) => first === name);

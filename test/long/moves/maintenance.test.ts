@@ -14,7 +14,7 @@ const waitLimitMs = 300_000;
 
 describe('long: evacuation, restore and rebalancing', function () {
   this.timeout(3 * waitLimitMs);
-  const cluster = useTestCluster({ name: 'maint', subnet: 125, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'maint', members: 3, prepare: applyImage });
   const { muster, refused, inside } = usePrompt(cluster);
   const kubectl = (line: string, member = 1) =>
     cluster().kubectl(line.split(' '), { member, timeoutMs: waitLimitMs });

@@ -23,7 +23,7 @@ import {
 // The cluster of the tests itself fails if an instance ever ran on two members at the same time.
 describe('long: moves that are disturbed', function () {
   this.timeout(2 * clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'mvfault', subnet: 131, members: 3, prepare: prepareMoves });
+  const cluster = useTestCluster({ name: 'mvfault', members: 3, prepare: prepareMoves });
   const numberOf = (name: string): number => Number(name.slice(1));
   const memberOf = (name = ''): LabMember => cluster().lab.member(numberOf(name));
 

@@ -15,7 +15,7 @@ const waitLimitMs = 60_000;
 
 describe('long: an instance whose tenant obstructs evacuation and healing', function () {
   this.timeout(5 * waitLimitMs);
-  const open = useTestCluster({ name: 'obstr', subnet: 223, members: 3, prepare: turnHealingOn });
+  const open = useTestCluster({ name: 'obstr', members: 3, prepare: turnHealingOn });
   let tenant: Tenant;
   const change = (name: string, patch: object) =>
     tenant.api.send('PATCH', tenant.path(`instances/${name}`), patch, {

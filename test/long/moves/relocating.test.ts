@@ -17,7 +17,7 @@ import {
 
 describe('cluster: other pools, members and namespaces', function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'relocating', subnet: 179, members: 2, prepare: prepareMoves });
+  const cluster = useTestCluster({ name: 'relocating', members: 2, prepare: prepareMoves });
   const muster = (words: string) => runMuster(cluster(), words.split(' '));
   const inside = (name: string, script: string) => runInside(cluster(), name, script);
   const listNames = (kind: string, namespace = 'default') =>

@@ -83,7 +83,6 @@ describe('long: draining on a VXLAN bridge', function () {
     [2, 3].map((member) => ['nsenter', `--net=/run/netns/${lab.member(member).namespace}`]);
   const cluster = useTestCluster({
     name: 'drainvx',
-    subnet: 110,
     members: 3,
     async prepare(started) {
       await applyImage(started);
@@ -99,7 +98,6 @@ describe('long: draining on OVN', function () {
   this.timeout(timeoutMs);
   const cluster = useOvnCluster({
     name: 'drainov',
-    subnet: 111,
     members: 3,
     async prepare(started) {
       // OVN keeps the state of a forward's connections on the gateway, so the evacuated member must not be one.

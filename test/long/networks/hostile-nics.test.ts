@@ -31,7 +31,7 @@ const forbidden = { type: 'disk', disk: { path: '/x', source: '/etc' } };
 
 describe("long: a tenant's instance that tries to keep revoked network access", function () {
   this.timeout(clusterTimeoutMs);
-  const cluster = useTestCluster({ name: 'hostile', subnet: 233, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'hostile', members: 2, prepare: applyImage });
   const nic = { network: 'fabric' };
   let [victim, mover, slipper, keeper, router, stranger]: Guest[] & Record<0 | 1 | 2 | 3 | 4 | 5, Guest> =
     [] as never; // launched below

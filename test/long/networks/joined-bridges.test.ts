@@ -14,7 +14,7 @@ const each = 10;
 
 describe('long: bridges that span the members', function () {
   this.timeout(30 * 60_000);
-  const cluster = useTestCluster({ name: 'fabric', subnet: 162, members: 2, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'fabric', members: 2, prepare: applyImage });
 
   it('leave no state on the hosts after 100 of each mode are created and deleted while musterd is killed', async () => {
     const before = await describeHosts(cluster());

@@ -49,7 +49,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
     await Promise.all([...probers.values()].map((prober) => prober.stop()));
     spawnSync('ip', ['netns', 'delete', world]);
   });
-  const cluster = useTestCluster({ name: 'policy', subnet: 173, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'policy', members: 3, prepare: applyImage });
   let hostsBefore = '';
 
   const muster = (words: string) => runMuster(cluster(), words.split(' '));

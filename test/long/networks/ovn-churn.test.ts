@@ -21,7 +21,7 @@ const atOnce = 10;
 
 describe('long: cleanup of OVN resources', function () {
   this.timeout(900_000);
-  const cluster = useOvnCluster({ name: 'ovnkill', subnet: 174, members: 3 });
+  const cluster = useOvnCluster({ name: 'ovnkill', members: 3 });
   const members = () => [1, 2, 3].map((index) => cluster().lab.member(index));
   /** Processes by their programs: arguments name the servers, of which there were fewer at first. */
   const readHosts = async () =>

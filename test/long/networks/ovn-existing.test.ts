@@ -15,7 +15,7 @@ import { eventually } from '../../support/eventually.ts';
 
 describe('long: an externally managed OVN', function () {
   this.timeout(240_000);
-  const cluster = useOvnCluster({ name: 'ovnext', subnet: 175, members: 2 });
+  const cluster = useOvnCluster({ name: 'ovnext', members: 2 });
   const file = (name: string): string => path.join(cluster().directory, 'theirs', name);
   const nbctl = (...words: string[]) => runCommand('ovn-nbctl', [`--db=unix:${file('nb.sock')}`, ...words]);
   const ports = { nb: 16_641, sb: 16_642 };

@@ -5,7 +5,7 @@ import { driveMachine, importMachineImage } from '../../support/workloads/machin
 
 describe('long: a virtual machine on OVN', function () {
   this.timeout(900_000);
-  const cluster = useOvnCluster({ name: 'ovnvm', subnet: 176, members: 2, prepare: importMachineImage });
+  const cluster = useOvnCluster({ name: 'ovnvm', members: 2, prepare: importMachineImage });
   const { patch, sh, until, untilReady } = driveMachine(cluster, 'vm');
   const inClient = (script: string) => cluster().kubectl(['exec', 'client', '--', 'sh', '-ec', script]);
 

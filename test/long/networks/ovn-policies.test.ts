@@ -40,7 +40,6 @@ describe('long: ACLs and forwards on OVN', function () {
   after(() => Promise.all(probers.values().map((one) => one.stop())));
   const cluster = useOvnCluster({
     name: 'ovnacl',
-    subnet: 105,
     members: 3,
     async prepare(started) {
       for (const [name, labels] of Object.entries(castNamespaces)) await addNamespace(started, name, labels);

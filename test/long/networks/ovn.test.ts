@@ -39,7 +39,6 @@ describe('long: networks of type ovn on three members', function () {
   this.timeout(420_000);
   const cluster = useOvnCluster({
     name: 'ovn',
-    subnet: 172,
     members: 3,
     async prepare(started) {
       await applyOvnNetwork(started, 'fabric', {

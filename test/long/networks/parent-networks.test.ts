@@ -18,7 +18,7 @@ import {
 /** The parent is the interface by which the members reach each other. n3 has no instances, and looks on from the segment. */
 describe('long: networks on the members’ own interfaces', function () {
   this.timeout(30 * 60_000);
-  const cluster = useTestCluster({ name: 'parents', subnet: 195, members: 3, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'parents', members: 3, prepare: applyImage });
   const on = async (member: number, script: string): Promise<string> => {
     const { code, stdout, stderr } = await cluster().onHost(cluster().lab.member(member), [
       'sh',

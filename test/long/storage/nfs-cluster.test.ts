@@ -14,7 +14,7 @@ import { buildInstance } from '../../support/workloads/instances.ts';
 describe('long: three members on an NFS server', function () {
   this.timeout(3 * healingWaitMs);
   this.bail(true);
-  const cluster = useNfsCluster([], { name: 'nfscl', subnet: 45, members: 3, prepare: turnHealingOn });
+  const cluster = useNfsCluster([], { name: 'nfscl', members: 3, prepare: turnHealingOn });
   const { muster, inside, refused } = usePrompt(cluster);
 
   const placeOn = (member: string | null) => {

@@ -4,5 +4,5 @@ import { bootMs } from '../../support/workloads/machines.ts';
 
 describe('long: a VM on NFS', function () {
   this.timeout(2 * bootMs);
-  testSharedLiveMoves(useNfsCluster(['shared'], { name: 'nfslive', subnet: 247, members: 3 }));
+  testSharedLiveMoves(useNfsCluster(['shared'], { name: 'nfslive', members: 3 }));
 });

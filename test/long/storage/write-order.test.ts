@@ -10,7 +10,7 @@ describe('long: a capture keeps the order of writes across two disks', function 
   this.timeout(600_000);
 
   describe('on NFS', () => {
-    const cluster = useNfsCluster(['nas'], { name: 'ordnfs', subnet: 113, members: 1, prepare: applyImage });
+    const cluster = useNfsCluster(['nas'], { name: 'ordnfs', members: 1, prepare: applyImage });
     it('preserves the write order across two disks of a container', () =>
       checkWriteOrder((words) => runMuster(cluster(), words), {
         name: 'web',
@@ -23,7 +23,7 @@ describe('long: a capture keeps the order of writes across two disks', function 
   describe('on Ceph', () => {
     const cluster = useCephCluster(
       { rbd: 'ceph', cephfs: 'cephfs' },
-      { name: 'ordceph', subnet: 114, members: 1, prepare: applyImage },
+      { name: 'ordceph', members: 1, prepare: applyImage },
     );
     for (const pool of ['rbd', 'cephfs'])
       it(`preserves the write order across the disks of a container with a volume on ${pool}`, () =>
@@ -36,7 +36,7 @@ describe('long: a capture keeps the order of writes across two disks', function 
   });
 
   describe('in a dir pool', () => {
-    const cluster = useTestCluster({ name: 'ordvm', subnet: 115, members: 1, prepare: importMachineImage });
+    const cluster = useTestCluster({ name: 'ordvm', members: 1, prepare: importMachineImage });
     it('preserves the write order across two disks of a VM', () =>
       checkWriteOrder((words) => runMuster(cluster(), words), {
         name: 'vm',

@@ -17,7 +17,7 @@ const page = 'docs/how-to/upgrade.md';
 describe('long: muster cluster upgrade, on hosts with systemd', function () {
   this.timeout(30 * 60_000);
   this.bail(true); // each goes on where the one before it ended
-  const lab = new BareHosts('reboots', 236);
+  const lab = new BareHosts('reboots');
   const hosts = [lab.host(1), lab.host(2), lab.host(3)] as const;
   const [n1, n2, n3] = hosts;
   const onEach = (script: string) => Promise.all(hosts.map(async (host) => (await host.run(script)).trim()));

@@ -28,7 +28,7 @@ const waitMs = 120_000;
 describe("long: upgrading three members from the previous release's package", function () {
   this.timeout(30 * 60_000);
   this.bail(true); // each goes on where the one before it ended
-  const lab = new BareHosts('upgrade', 231);
+  const lab = new BareHosts('upgrade');
   const hosts = [lab.host(1), lab.host(2), lab.host(3)] as const;
   const [first] = hosts;
   const servers = hosts.map(({ address }) => `https://${address}:8443`);

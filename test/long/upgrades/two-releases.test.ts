@@ -48,7 +48,6 @@ describe('long: one cluster on two releases of Debian, each with its own dqlite'
 
   const open = useTestCluster({
     name: 'mixed',
-    subnet: 171,
     members: 4,
     runArguments: () => ['--drivers', 'sim'],
     runtime: ({ name, dataDirectory }) => {

@@ -82,7 +82,7 @@ function itIsAnInstanceLikeAnyOther(cluster: () => TestCluster): void {
 
 describe('long: a Debian VM of our builder, as a split image of LXD, from a manifest', function () {
   this.timeout(longestMs);
-  const cluster = useTestCluster({ name: 'vmdeb', subnet: 184, members: 1 });
+  const cluster = useTestCluster({ name: 'vmdeb', members: 1 });
   const { patch, sh, until } = driveMachine(cluster, 'vm');
 
   before(async () => {
@@ -128,7 +128,7 @@ describe('long: a Debian VM of our builder, as a split image of LXD, from a mani
 
 describe('long: a cloud image of Debian, from "muster launch"', function () {
   this.timeout(longestMs);
-  const cluster = useTestCluster({ name: 'vmcloud', subnet: 185, members: 1 });
+  const cluster = useTestCluster({ name: 'vmcloud', members: 1 });
   const { patch, sh, until } = driveMachine(cluster, 'vm');
   const muster = (...words: readonly string[]) => runMuster(cluster(), words);
 

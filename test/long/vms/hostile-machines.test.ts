@@ -36,7 +36,7 @@ done`;
 
 describe('long: a hostile tenant with virtual machines', function () {
   this.timeout(2 * bootMs);
-  const cluster = useTestCluster({ name: 'vmevil', subnet: 217, members: 2, prepare: importMachineImage });
+  const cluster = useTestCluster({ name: 'vmevil', members: 2, prepare: importMachineImage });
   const muster = (line: string, input = '') =>
     runMuster(cluster(), line.split(' '), { input, timeoutMs: bootMs });
   const fileOf = (name: string): string => path.join(cluster().directory, name);

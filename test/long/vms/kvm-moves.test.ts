@@ -15,7 +15,7 @@ const describeGuest = `cat /proc/sys/kernel/random/boot_id; grep -E '^(flags|add
 
 describe(`long: live moves under KVM between two emulated Debian hosts (${suite})`, function () {
   this.timeout(4 * stepMs);
-  const { cluster, newer, older } = useTwoHosts({ name: 'kvms', subnet: 242 });
+  const { cluster, newer, older } = useTwoHosts({ name: 'kvms' });
   const { assertCounts, importCounter, importDisk, inside, launch, move, muster } = driveHosts(cluster);
 
   before(async () => {

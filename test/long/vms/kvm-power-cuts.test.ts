@@ -17,7 +17,7 @@ const names = ['box', 'vm'];
 describe(`long: two emulated Debian hosts (${suite}) with Linux's NFS client, which lose power`, function () {
   this.timeout(4 * stepMs);
   this.bail(true); // each case continues where the one before it ended
-  const { cluster, newer, older } = useTwoHosts({ name: 'cuts', subnet: 241 });
+  const { cluster, newer, older } = useTwoHosts({ name: 'cuts' });
   const { assertCounts, importCounter, inside, launch, move, muster, patch, readLog, until } =
     driveHosts(cluster);
   const listRunning = (host: StockHost) =>

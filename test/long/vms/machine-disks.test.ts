@@ -22,7 +22,7 @@ genisoimage -quiet -r -e efi.img -no-emul-boot -o setup.iso cd`;
 
 describe('long: disks, directories and ports of virtual machines', function () {
   this.timeout(2 * bootMs);
-  const cluster = useTestCluster({ name: 'vmdisk', subnet: 104, members: 2, prepare: importMachineImage });
+  const cluster = useTestCluster({ name: 'vmdisk', members: 2, prepare: importMachineImage });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const fileOf = (name: string): string => path.join(cluster().directory, name);
   const vm = driveMachine(cluster, 'vm');

@@ -7,7 +7,7 @@ import { bootMs, driveMachine, importMachineImage } from '../../support/workload
 
 describe('long: mistakes with a virtual machine at the command line', function () {
   this.timeout(2 * bootMs);
-  const cluster = useTestCluster({ name: 'vmwrong', subnet: 221, members: 1, prepare: importMachineImage });
+  const cluster = useTestCluster({ name: 'vmwrong', members: 1, prepare: importMachineImage });
   const { sh, until, untilTold } = driveMachine(cluster, 'vm');
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
 

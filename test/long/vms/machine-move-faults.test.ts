@@ -18,7 +18,7 @@ const waitMs = 90_000;
 
 describe('long: live moves between btrfs pools', function () {
   this.timeout(2 * bootMs);
-  const cluster = useTestCluster({ name: 'vmfault', subnet: 191, members: 3, prepare: prepareMoves });
+  const cluster = useTestCluster({ name: 'vmfault', members: 3, prepare: prepareMoves });
   const { sh, until } = driveMachine(cluster, 'vm');
   const { findSides, keepWhereItRuns, moveUntil, untilItRuns } = driveLiveMoves(cluster);
   const merge = (object: string, spec: object) =>

@@ -16,7 +16,7 @@ dmesg | grep -iE 'ext4-fs error|i/o error'; cat /proc/sys/kernel/random/boot_id`
 
 describe('long: a virtual machine keeps its memory', function () {
   this.timeout(2 * bootMs);
-  const cluster = useTestCluster({ name: 'vmlive', subnet: 158, members: 2, prepare: importMachineImage });
+  const cluster = useTestCluster({ name: 'vmlive', members: 2, prepare: importMachineImage });
   const { patch, sh, until, untilReady, untilTold } = driveMachine(cluster, 'vm');
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   let bootId = '';

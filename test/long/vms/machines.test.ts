@@ -13,7 +13,6 @@ describe('long: virtual machines, booted again and again', function () {
   this.timeout(3 * bootMs);
   const cluster = useTestCluster({
     name: 'vmboot',
-    subnet: 159,
     members: 1,
     prepare: importMachineImage,
   });

@@ -17,7 +17,7 @@ import { bootMs } from '../../support/workloads/machines.ts';
 
 describe('long: a minimal test VM', function () {
   this.timeout(2 * bootMs);
-  const cluster = useTestCluster({ name: 'tiny', subnet: 248, members: 2 });
+  const cluster = useTestCluster({ name: 'tiny', members: 2 });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const file = (name: string) => path.join(cluster().directory, name);
   const sh = (script: string) => runCommand('sh', ['-ec', `cd "$0"; ${script}`, cluster().directory]);

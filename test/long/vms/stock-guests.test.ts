@@ -11,7 +11,7 @@ import { bootMs, driveMachine } from '../../support/workloads/machines.ts';
 
 describe('long: guests without cloud-init', function () {
   this.timeout(4 * bootMs);
-  const cluster = useTestCluster({ name: 'guests', subnet: 142, members: 2 });
+  const cluster = useTestCluster({ name: 'guests', members: 2 });
   const muster = (line: string) => runMuster(cluster(), line.split(' '));
   const untilAnswers = (name: string, script: string) =>
     eventually(`answer of ${name}`, 3 * bootMs, () => driveMachine(cluster, name).sh(script));

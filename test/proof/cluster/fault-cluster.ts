@@ -62,7 +62,6 @@ export interface FaultCluster {
 export interface FaultClusterOptions {
   /** At most 7 characters, different for each file of tests, as is the subnet. */
   readonly name: string;
-  readonly subnet: number;
   readonly memberCount: number;
   /** What to break in the code of members that start from now on. */
   readonly mutation?: () => Mutation | undefined;
@@ -74,7 +73,7 @@ export interface FaultClusterOptions {
 
 /** Cleans up what a killed run left, then starts members and waits until they serve. */
 export async function openFaultCluster(options: FaultClusterOptions): Promise<FaultCluster> {
-  const { name, subnet, memberCount } = options;
+  const { name, memberCount } = options;
   const claim = await claimDirectory(name);
   const { directory } = claim;
   const clocks = await createMemberClocks(path.join(directory, 'clocks'));
@@ -89,7 +88,7 @@ export async function openFaultCluster(options: FaultClusterOptions): Promise<Fa
     if (mutation === undefined) return { program: musterdProgram(), environment: stallable };
     return describeMutant(mutation, stallable, directory);
   };
-  const lab = createLab({ name, subnet, directory: path.join(directory, 'members'), runtime });
+  const lab = createLab({ name, directory: path.join(directory, 'members'), runtime });
   const members: FaultMember[] = [];
   const logs = createLogReader();
 

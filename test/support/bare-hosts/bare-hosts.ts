@@ -10,6 +10,7 @@ import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { describeHub, describeMember, describeNetwork, type LabSpec } from '../../../scripts/lab/spec.ts';
 import { BareHost } from './bare-host.ts';
 import { ensureHostLayers, type Furnishing } from './host-layers.ts';
+import { claimSubnet } from '../../../scripts/lab/claim-subnet.ts';
 
 export interface HostOptions {
   readonly suite?: string;
@@ -31,8 +32,13 @@ const withheld = '-sys_module,-sys_time,-sys_rawio,-syslog,-wake_alarm,-mac_admi
 export class BareHosts {
   private readonly spec: LabSpec;
 
-  constructor(name: string, subnet: number) {
-    this.spec = { name, subnet, checkout: claimCheckoutNumber(), directory: describeTestDirectory(name) };
+  constructor(name: string) {
+    this.spec = {
+      name,
+      subnet: claimSubnet(name),
+      checkout: claimCheckoutNumber(),
+      directory: describeTestDirectory(name),
+    };
   }
 
   /** The machine's own address on their wire. */

@@ -24,7 +24,6 @@ export type City = 'paris' | 'rome';
 interface CityOptions {
   /** Of its lab, as for a test cluster. */
   readonly name: string;
-  readonly subnet: number;
   /** The example's further hosts are left out. */
   readonly hosts: number;
 }

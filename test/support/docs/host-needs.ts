@@ -46,8 +46,8 @@ export async function startLinkedCluster(stage: Stage): Promise<void> {
 
 /** It takes the next subnet. The first cluster is paris. */
 async function startRome({ cluster, places, started }: Stage): Promise<TestCluster> {
-  const { name, subnet } = cluster.lab.spec;
-  const rome = await startTestCluster({ name: `${name}2`, subnet: subnet + 1, members: 1 });
+  const { name } = cluster.lab.spec;
+  const rome = await startTestCluster({ name: `${name}2`, members: 1 });
   started.defer(() => rome.remove());
   await wireClusters(cluster, rome);
   for (const [place, { kubectlEnv, lab }] of Object.entries({ here: cluster, paris: cluster, rome })) {

@@ -19,12 +19,12 @@ const idlePrograms = { EDITOR: 'true', VISUAL: 'true', BROWSER: 'true' };
 const report = process.env['MUSTER_SHOW_STEPS'] === undefined ? undefined : console.log;
 
 /** Runs a page on a new cluster, of one member unless it needs more. `MUSTER_SHOW_STEPS=1` prints each command. */
-export async function tryPage(file: string, lab: Pick<TestClusterOptions, 'name' | 'subnet'>): Promise<void> {
+export async function tryPage(file: string, lab: Pick<TestClusterOptions, 'name'>): Promise<void> {
   const page = parsePage(file, await readFile(path.join(root, file), 'utf8'));
   await (page.needs.includes('the demo') ? tryInCheckout(page) : tryOnCluster(page, lab));
 }
 
-async function tryOnCluster(page: Page, lab: Pick<TestClusterOptions, 'name' | 'subnet'>): Promise<void> {
+async function tryOnCluster(page: Page, lab: Pick<TestClusterOptions, 'name'>): Promise<void> {
   const members = Math.max(1, ...page.needs.map((need) => Number(membersPattern.exec(need)?.[1] ?? 0)));
   const providers = page.needs
     .filter((need) => !membersPattern.test(need))

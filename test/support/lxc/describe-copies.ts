@@ -34,14 +34,13 @@ setcap cap_net_raw+ep tool`;
 const addAcls = { incus: ':', lxd: 'setfacl -m u:55:r,g:66:w file; setfacl -d -m u:77:rx .' };
 
 /** Runs the client and the server of that kind. */
-export function describeCopies(kind: OldKind, subnet: number): void {
+export function describeCopies(kind: OldKind): void {
   describe(`long: copies between Muster and ${kind}`, function () {
     this.timeout(600_000);
     const held: { old?: OldDaemon; programs?: string } = {};
     after(() => held.old?.stop());
     const cluster = useTestCluster({
       name: `${kind}cp`,
-      subnet,
       members: 2,
       prepare: prepareMoves,
     });

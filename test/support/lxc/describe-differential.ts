@@ -19,13 +19,13 @@ import { typeSections } from './type-lines.ts';
 const recordFile = 'test/fixtures/lxc-answers.json';
 
 /** Runs the client of that kind against its own server and against Muster. */
-export function describeDifferential(kind: OldKind, subnet: number): void {
+export function describeDifferential(kind: OldKind): void {
   const allSections = [...sections, ...typeSections].filter(({ isLxdOnly }) => kind === 'lxd' || !isLxdOnly);
   describe(`long: the client of ${kind} against its server and against Muster`, function () {
     this.timeout(600_000);
     const held: { old?: OldDaemon; sides?: readonly [lxd: Side, muster: Side] } = {};
     after(() => held.old?.stop());
-    const cluster = useTestCluster({ name: `${kind}df`, subnet, members: 1 });
+    const cluster = useTestCluster({ name: `${kind}df`, members: 1 });
     const recorded: Record<string, string[]> = {};
     const differing: string[] = [];
     // Both servers share a host, and Incus fails to delete a bridge if any other interface vanishes meanwhile.

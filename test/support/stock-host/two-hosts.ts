@@ -25,13 +25,13 @@ export interface TwoHosts {
  * name, and the pool "shared" is on NFS. Three members on this machine have the votes and get no instances, because a busy
  * emulated host misses Raft's deadlines.
  */
-export function useTwoHosts({ name, subnet }: Pick<TestClusterOptions, 'name' | 'subnet'>): TwoHosts {
+export function useTwoHosts({ name }: Pick<TestClusterOptions, 'name'>): TwoHosts {
   const newer = new StockHost(`${name}-new`);
   const older = new StockHost(`${name}-old`);
   // Before the cluster's own hook, because the hosts use its network and its NFS server.
   after(() => Promise.all([newer.remove(), older.remove()]));
   // Debian 12's Ganesha gives a wrong answer to READ_PLUS of NFS 4.2, which Linux sends since 6.6.
-  const cluster = useNfsCluster(['shared'], { name, subnet, members: 3 }, ['vers=4.1']);
+  const cluster = useNfsCluster(['shared'], { name, members: 3 }, ['vers=4.1']);
   before(async () => {
     const { muster: deb } = await buildPackages({ suite, architecture: 'amd64' });
     // Both hosts would otherwise build it at once.

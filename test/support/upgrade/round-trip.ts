@@ -27,7 +27,6 @@ interface Release {
 
 export interface RoundTripOptions {
   readonly name: string;
-  readonly subnet: number;
   /** Adds a VM, works at every step and with mixed releases, and reads the work of all earlier steps. */
   readonly isWhole: boolean;
 }
@@ -50,7 +49,7 @@ async function findReleases(): Promise<Record<'current' | 'previous', Release>> 
 }
 
 /** Registers the tests in which three members go from the previous release to this one, back, forward, and finish. */
-export function testRoundTrip({ name, subnet, isWhole }: RoundTripOptions): void {
+export function testRoundTrip({ name, isWhole }: RoundTripOptions): void {
   let current: Release;
   let previous: Release;
   before(async () => {
@@ -60,7 +59,6 @@ export function testRoundTrip({ name, subnet, isWhole }: RoundTripOptions): void
   const releaseOf = (member: string): Release => installed.get(member) ?? previous;
   const cluster = useTestCluster({
     name,
-    subnet,
     members: 3,
     prepare: applyImage,
     runtime: (member) => ({ program: releaseOf(member.name).musterd }),

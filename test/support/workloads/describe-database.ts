@@ -15,7 +15,7 @@ import { useDatabase } from './use-database.ts';
 const size = { scale: 68, files: 100_000 };
 
 /** Takes a database of 1 GB through every mechanism that copies a disk. It uses this subnet and the next. */
-export function describeDatabase(driver: 'btrfs' | 'dir', subnet: number): void {
+export function describeDatabase(driver: 'btrfs' | 'dir'): void {
   const pool = driver === 'dir' ? 'local' : 'fast';
   const prepare = async (cluster: TestCluster): Promise<void> => {
     if (driver === 'btrfs') await runMuster(cluster, ['storage', 'create', pool, driver, 'size=16GiB']);
@@ -27,8 +27,8 @@ export function describeDatabase(driver: 'btrfs' | 'dir', subnet: number): void 
     let lxd: OldDaemon | undefined;
     after(() => lxd?.stop());
     const open = useLinkedClusters({
-      a: { name: `d${driver}a`, subnet, members: 3, prepare },
-      b: { name: `d${driver}b`, subnet: subnet + 1, members: 1, prepare },
+      a: { name: `d${driver}a`, members: 3, prepare },
+      b: { name: `d${driver}b`, members: 1, prepare },
     });
     const cluster = () => open().a;
     const inB = (line: string) => runMuster(open().b, line.split(' '));
