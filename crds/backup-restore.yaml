@@ -457,6 +457,19 @@ spec:
                       failures:
                         description: How often the member has failed to unpack the content. The third failure is final.
                         type: integer
+                byteProgress:
+                  description: The progress while a member reads a disk from the backup.
+                  type: object
+                  required: [done]
+                  properties:
+                    done:
+                      description: The bytes so far.
+                      type: integer
+                      format: int64
+                    total:
+                      description: All bytes. Absent while that is not known, or if only differences are copied.
+                      type: integer
+                      format: int64
                 conditions:
                   description: Complete or Failed becomes True when it finishes, as for a Job. Ready is True once it has succeeded.
                   type: array

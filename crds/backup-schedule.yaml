@@ -379,6 +379,19 @@ spec:
                       description: The progress.
                       type: string
                       x-muster-ref: none
+                    byteProgress:
+                      description: The progress of the disk or image that message names.
+                      type: object
+                      required: [done]
+                      properties:
+                        done:
+                          description: The bytes so far.
+                          type: integer
+                          format: int64
+                        total:
+                          description: All bytes. Absent while that is not known, or if only differences are copied.
+                          type: integer
+                          format: int64
                     items:
                       description: The progress in disks and images, once they are listed.
                       type: object

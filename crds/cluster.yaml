@@ -113,7 +113,7 @@ spec:
                   minimum: 11
                   maximum: 86400
                 trash:
-                  description: Keeps erased disks, so that they can be restored. Requires feature level 5.
+                  description: Keeps erased disks, so that they can be restored.
                   type: object
                   properties:
                     retentionHours:

@@ -315,6 +315,19 @@ spec:
                         description: The progress, or what went wrong.
                         type: string
                         x-muster-ref: none
+                      byteProgress:
+                        description: The progress of a download.
+                        type: object
+                        required: [done]
+                        properties:
+                          done:
+                            description: The bytes so far.
+                            type: integer
+                            format: int64
+                          total:
+                            description: All bytes. Absent while that is not known, or if only differences are copied.
+                            type: integer
+                            format: int64
                 conditions:
                   description: >-
                     Imported is reported by the member that imports the image. Replicated is True when every chosen member has a

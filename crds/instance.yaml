@@ -2566,6 +2566,19 @@ spec:
                       description: The progress of the phase, or what blocks it.
                       type: string
                       x-muster-ref: none
+                    byteProgress:
+                      description: The progress of the copy in this phase.
+                      type: object
+                      required: [done]
+                      properties:
+                        done:
+                          description: The bytes so far.
+                          type: integer
+                          format: int64
+                        total:
+                          description: All bytes. Absent while that is not known, or if only differences are copied.
+                          type: integer
+                          format: int64
                 clusterGroup:
                   description: >-
                     Internal. The value of spec.placement.clusterGroup when it was last satisfied. The instance does not move when
@@ -3255,7 +3268,7 @@ spec:
                 claim:
                   description: >-
                     The disruption that is under way. An instance has one at a time: others wait for it, or are refused with its
-                    holder. Only deletion and healing do not wait. Needs feature level 5.
+                    holder. Only deletion and healing do not wait.
                   type: object
                   required: [action, holder]
                   properties:
@@ -3369,11 +3382,24 @@ spec:
                       description: The value of spec.restore.request at that time.
                       type: string
                       x-muster-ref: none
+                byteProgress:
+                  description: The progress while its disk is unpacked, copied or restored.
+                  type: object
+                  required: [done]
+                  properties:
+                    done:
+                      description: The bytes so far.
+                      type: integer
+                      format: int64
+                    total:
+                      description: All bytes. Absent while that is not known, or if only differences are copied.
+                      type: integer
+                      format: int64
                 conditions:
                   description: >-
                     The controller sets Resolved (everything that the instance refers to exists) and Placed (it has a member). The
                     member sets Prepared (its disk exists), Running, and Ready (it matches its spec: stopped, or running with an
-                    address on every network). From feature level 5 it also sets Serving: the instance runs, is reachable on its
+                    address on every network). It also sets Serving: the instance runs, is reachable on its
                     networks and passes its readiness checks, even if its spec is not carried out yet. While the instance has no
                     member, Ready explains why. While its member is offline, Running, Serving and Ready are Unknown.
                     From feature level 6, Degraded is present while a running instance has had an OOM kill in the last hour, waits

@@ -52,7 +52,7 @@ spec:
           description: >-
             A one-off action on an instance or volume. The cluster carries it out once, with the permissions of the user who
             created it, whether or not that client stays connected. Only spec.cancel and spec.ttlSecondsAfterFinished can be
-            changed. Requires feature level 4. LXD: operations.
+            changed. LXD: operations.
           type: object
           required: [spec]
           properties:
@@ -336,6 +336,19 @@ spec:
                       description: The message of its conditions.
                       type: string
                       x-muster-ref: none
+                byteProgress:
+                  description: The progress of the copy that the operation waits for.
+                  type: object
+                  required: [done]
+                  properties:
+                    done:
+                      description: The bytes so far.
+                      type: integer
+                      format: int64
+                    total:
+                      description: All bytes. Absent while that is not known, or if only differences are copied.
+                      type: integer
+                      format: int64
                 conditions:
                   description: >-
                     As on a Job, Complete is true once it has succeeded, and Failed once it has failed or was cancelled. Ready has

@@ -38,7 +38,6 @@ spec:
           description: >-
             The instances and volumes of one namespace in one finished cluster backup. The cluster creates it, and deletes it with
             the backup or its schedule; users can only read it. An Operation with the action RestoreBackup restores from it.
-            Requires feature level 4.
           type: object
           required: [spec]
           properties:

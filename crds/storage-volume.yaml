@@ -487,6 +487,19 @@ spec:
                   description: The path of its files on that member. Absent until the volume is created.
                   type: string
                   x-muster-ref: none
+                byteProgress:
+                  description: The progress while its content is unpacked, copied or restored.
+                  type: object
+                  required: [done]
+                  properties:
+                    done:
+                      description: The bytes so far.
+                      type: integer
+                      format: int64
+                    total:
+                      description: All bytes. Absent while that is not known, or if only differences are copied.
+                      type: integer
+                      format: int64
                 conditions:
                   description: >-
                     Placed: it has a member. InUse: an instance refers to it. Ready: it exists and can be used. OverSize is

@@ -43,7 +43,7 @@ spec:
           description: >-
             A disk that was erased, and can be restored until it expires. Members create these objects while spec.trash of the
             Cluster sets a retention. An Operation with the action RestoreTrash restores one, and deleting one erases its disk for
-            good. The items of a deleted namespace are in muster-system. Requires feature level 5.
+            good. The items of a deleted namespace are in muster-system.
           type: object
           required: [spec]
           properties:

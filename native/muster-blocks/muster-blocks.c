@@ -18,7 +18,7 @@
  * Both sides run as the host's root in a tenant's directory, so they open only a regular file with a single hard link.
  * NAME is a percent-encoded path, which may have no symbolic link.
  * With DEVICE, the data is on the device, and the file holds only the size and the time. A device cannot report holes, so
- * all of it is read.
+ * all of it is read. The exit code is 3 if the device is too small.
  */
 #define _GNU_SOURCE
 #include <endian.h>
@@ -43,6 +43,7 @@
 #define SKIPS_MAX (1 << 17)
 #define WRITEBACK_BYTES (32 << 20)
 #define NOWHERE INT64_MAX
+#define EXIT_TOO_SMALL 3
 
 enum kind { HAVE, DATA /* the block follows */, HOLE, END /* the offset is the size */, NO_FILE, ALIVE, SKIP /* up to `seconds` */ };
 
@@ -72,6 +73,14 @@ static void require(bool is_well, const char *doing)
 		return;
 	fprintf(stderr, "muster-blocks: %s: %s\n", doing, strerror(errno));
 	_exit(1);
+}
+
+static void require_room(int64_t needed, int64_t size)
+{
+	if (needed <= size)
+		return;
+	fputs("muster-blocks: the disk is larger than the volume\n", stderr);
+	_exit(EXIT_TOO_SMALL);
 }
 
 static struct record swap_bytes(struct record record)
@@ -293,8 +302,7 @@ static void receive_blocks(int file, struct disk disk, bool is_blank)
 		return;
 	require(file >= 0 && record.kind == END, "looking for the disk");
 	require(fsync(disk.file) == 0, "writing the disk");
-	errno = EFBIG;
-	require(record.offset <= disk.size, "the disk is larger than the volume");
+	require_room(record.offset, disk.size);
 }
 
 static void receive_file(int folder, const char *name, uid_t owner, const char *device, bool is_blank)
@@ -395,8 +403,7 @@ static void write_file(int folder, const char *name, const char *facts, const ch
 	int file = open_plain(folder, name, O_RDWR, &found);
 	require(file >= 0 && (device != NULL || ftruncate(file, size) == 0), "sizing the disk");
 	struct disk disk = device == NULL ? (struct disk){ file, size, false } : open_device(device, O_RDWR);
-	errno = EFBIG;
-	require(size <= disk.size, "the disk is larger than the volume");
+	require_room(size, disk.size);
 	write_extents(disk.file, size);
 	struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, { mtime, 0 } };
 	require(fchown(file, owner, group) == 0 && fchmod(file, mode & 0666) == 0 && futimens(file, times) == 0, "setting the owner");

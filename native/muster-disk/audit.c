@@ -19,6 +19,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 #include "disk.h"
@@ -288,8 +289,10 @@ void set_flags(const char *rootfs)
 		/* It was deleted between the listing and the copy, or is left out of images. */
 		if (file < 0 && errno == ENOENT)
 			continue;
-		if (file < 0 || !change_flags(file, flags))
-			fail("cannot keep", "the immutable or append-only flag of a file");
+		if (file < 0 || !change_flags(file, flags)) {
+			perror("muster-disk: cannot keep the immutable or append-only flag of a file");
+			exit(EX_DATAERR);
+		}
 		close(file);
 	}
 	free(line);

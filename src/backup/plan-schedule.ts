@@ -1,5 +1,4 @@
 import { explainInactiveSchedule } from '../api/cluster/backup.ts';
-import { lacksFeature } from '../api/cluster/features.ts';
 import { findCondition, type ConditionText } from '../api/conditions.ts';
 import { humanizeBytes } from '../api/formats/quantity.ts';
 import { findScheduledTimeMs, parseSchedule } from '../api/formats/schedule.ts';
@@ -41,15 +40,8 @@ export function planSchedule(stored: BackupSchedule, id: string, nowMs: number):
   return complete(stored, { ...status, request: spec.run, running: begun }, nowMs);
 }
 
-/**
- * Returns a schedule's backup format, or undefined below feature level 4, where no format is recorded. A schedule that an
- * earlier release has reconciled stays Full until its spec says otherwise.
- */
-export function chooseFormat(
-  { spec, status }: BackupSchedule,
-  featureLevel?: number,
-): BackupScheduleStatus['format'] {
-  if (lacksFeature({ featureLevel }, 'incrementalBackups')) return undefined;
+/** A schedule that was reconciled before formats were recorded stays Full until its spec says otherwise. */
+export function chooseFormat({ spec, status }: BackupSchedule): NonNullable<BackupScheduleStatus['format']> {
   return (
     spec.format ??
     status?.format ??

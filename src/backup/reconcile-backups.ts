@@ -85,11 +85,9 @@ async function reconcile(
   // Reads from the API, because a stale cache could start the same backup twice.
   const stored = await clusterApi.get(resource, { name }, signal);
   if (stored === undefined || stored.spec.member !== deps.member) return undefined;
-  const { featureLevel } = (await clusterApi.get(clusters, { name: clusterName }, signal))?.status ?? {};
-  const format = chooseFormat(stored, featureLevel);
   const status = {
     ...planSchedule(stored, nameBackup(name, clock.now()), clock.now()),
-    ...(format && { format }),
+    format: chooseFormat(stored),
   };
   await commit(clusterApi, { resource, stored, draft: { ...stored, status }, fieldManager }, signal);
   const { running, nextRunAt } = status;
@@ -135,15 +133,19 @@ async function run(
     isEncrypted: place.key !== undefined,
     isSelective: (spec.namespaces ?? spec.selector) === undefined ? undefined : true,
   };
-  // A report without numbers keeps the last ones.
-  const notify = (message: string, items?: Running['items']): Promise<void> =>
+  // A report without `items` keeps the last ones.
+  const notify = (
+    message: string,
+    items?: Running['items'],
+    byteProgress?: Running['byteProgress'],
+  ): Promise<void> =>
     report(
       deps,
       name,
       (current) =>
         buildStatusDuringRun(
           current,
-          { ...running, message, items: items ?? current.status?.running?.items },
+          { ...running, message, byteProgress, items: items ?? current.status?.running?.items },
           clock.now(),
         ),
       running,

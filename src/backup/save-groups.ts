@@ -1,5 +1,5 @@
 import { backupLabel } from '../api/cluster/backup.ts';
-import { type ByteProgress, createProgressMeter } from '../api/formats/progress.ts';
+import { type ByteProgress, createProgressMeter, type ProgressAmount } from '../api/formats/progress.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances, snapshots } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
@@ -24,6 +24,7 @@ export interface SavingOrder {
   readonly report: (
     message: string,
     items?: { readonly done: number; readonly total: number },
+    bytes?: ProgressAmount,
   ) => Promise<void>;
 }
 
@@ -43,7 +44,7 @@ interface Groups {
 interface Saving extends SavingOrder {
   readonly progress: Progress;
   /** Like `report`, but skips most calls. */
-  readonly show: (message: string) => Promise<void>;
+  readonly show: SavingOrder['report'];
 }
 
 const reportEveryMs = 3_000;
@@ -57,8 +58,8 @@ export async function saveGroups(
 ): Promise<void> {
   const cancelled = new AbortController();
   const signal = AbortSignal.any([parent, cancelled.signal]);
-  const report: SavingOrder['report'] = (message, items) =>
-    order.report(message, items).catch((error: unknown) => cancelled.abort(error));
+  const report: SavingOrder['report'] = (...progressNow) =>
+    order.report(...progressNow).catch((error: unknown) => cancelled.abort(error));
   const saving = { ...order, progress, report, show: throttle(deps.clock, reportEveryMs / 2, report) };
   await runInLanes(groups, lanes, (group) => saveGroup(deps, saving, group, signal));
   signal.throwIfAborted();
@@ -135,7 +136,10 @@ async function save(
   if (captured instanceof Error) throw captured;
   const describe = createProgressMeter(clock, 'read');
   let amount: ByteProgress = { doneBytes: 0 };
-  const showAmount = (): void => void show(`${describeSaving(one, progress)}, ${describe(amount)}`);
+  const showAmount = (): void => {
+    const [text, bytes] = describe(amount);
+    void show(`${describeSaving(one, progress)}, ${text}`, undefined, bytes);
+  };
   const saved = await withIdleTimeout(
     clock,
     (moved, until) =>

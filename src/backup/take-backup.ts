@@ -55,7 +55,7 @@ export async function takeBackup(
   await order.prepare?.(wanted);
   // Concurrent writes of the status would conflict.
   const serially = oneAtATime();
-  const reportDisks: SavingOrder['report'] = (message, items) => serially(() => order.report(message, items));
+  const reportDisks: SavingOrder['report'] = (...news) => serially(() => order.report(...news));
   const disks = [...objects.instances, ...objects.volumes];
   const members = new Map(disks.map(({ metadata, status }) => [metadata.uid, status?.member]));
   const lanes = writer.isConcurrent
@@ -85,7 +85,7 @@ export async function takeBackup(
   const savingImages = (writer.isConcurrent ? savingStore : disksDone).then(() =>
     saveGroups(
       deps,
-      { ...order, report: (message, items) => report(message, items) },
+      { ...order, report: (...news) => report(...news) },
       { groups: images, lanes: { width: 1 }, progress },
       until,
     ),

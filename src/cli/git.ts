@@ -17,7 +17,7 @@ import { normalizeGitPath, normalizeGitUrl } from './shared/git-location.ts';
 import { formatObjects, type Column } from './shared/output.ts';
 import type { OutputFlags, WaitFlags } from './program/flags.ts';
 import { UsageError } from '../base/usage-error.ts';
-import { waitUntil } from './shared/wait-until-ready.ts';
+import { waitWithProgress } from './shared/wait-until-ready.ts';
 import { deleteObjects } from './shared/delete-object.ts';
 
 interface AddFlags
@@ -164,7 +164,7 @@ function describeApproval(name: string, commit: string): string {
 /** Returns once the controller has stopped applying. */
 export async function suspendRepository(connection: ClusterConnection, name: string): Promise<void> {
   const suspended = await change(connection, name, { spec: { suspend: true } });
-  await waitUntil(connection, gitRepositories, suspended, isLookedAt);
+  await waitWithProgress(connection, gitRepositories, suspended, isLookedAt);
 }
 
 export async function resumeRepository(connection: ClusterConnection, name: string): Promise<void> {
@@ -207,7 +207,7 @@ async function waitForSync(
     isLookedAt(seen) &&
     seen.status?.syncRequest === seen.metadata.annotations?.[syncRequestAnnotation] &&
     !['Fetching', waitingForDependencyReason].includes(findCondition(seen.status, 'Ready')?.reason ?? '');
-  const { status } = await waitUntil(
+  const { status } = await waitWithProgress(
     { clusterApi, signal },
     gitRepositories,
     repository,

@@ -97,7 +97,7 @@ function requestPlan({ endpoint, signal }: ClusterConnection, spec: PlanSpec): P
       if (isApiError(error, 'RequestEntityTooLarge'))
         throw new UsageError('the manifests are larger than 3 MiB together; plan them in parts');
       if (!isApiError(error, 'NotFound')) throw error;
-      if (error.message.includes('GitRepository')) throw new UsageError(error.message);
+      if (error.status.details?.kind === 'GitRepository') throw new UsageError(error.message);
       throw new Error('this member cannot compute plans; upgrade it first');
     },
   );

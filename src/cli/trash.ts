@@ -195,7 +195,7 @@ export async function purgeTrash(
       item,
       (seen) =>
         `${item.metadata.name} is ${isErasing(seen) ? 'still being erased' : 'erased once its member has answered'}`,
-      (seen) => (isErasing(seen) ? maxTimeoutMs : undefined),
+      { stallMs: (seen) => (isErasing(seen) ? maxTimeoutMs : undefined) },
     );
 }
 

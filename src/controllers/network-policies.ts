@@ -1,4 +1,3 @@
-import { hasFeature } from '../api/cluster/features.ts';
 import { clusterSettings } from '../api/defaults.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import type { NetworkForward } from '../api/generated/network-forward.ts';
@@ -127,8 +126,7 @@ function depsFor(
   };
 }
 
-function listForwardingMembers(network: Network | undefined, { clusters, members }: ControllerInformers) {
-  if (!hasFeature(clusters.get(clusterName)?.status, 'draining')) return undefined;
+function listForwardingMembers(network: Network | undefined, { members }: ControllerInformers): string[] {
   return (network?.status?.members ?? []).flatMap(({ name, state }) => {
     const member = members.get(name);
     return state !== 'Pending' && member !== undefined && isOnline(member) ? name : [];

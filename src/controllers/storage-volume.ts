@@ -6,7 +6,6 @@ import { storageVolumes as resource } from '../api/generated/resources.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { mayTakeOverSharedDisks } from '../api/healing/outage.ts';
 import { isCreatedOnMember } from '../api/is-created-on-member.ts';
-import { clusterName } from '../api/names.ts';
 import { cannotMoveReason, isVolumeOnOrMovingTo } from '../api/placement/move.ts';
 import { formatKey, keyInNamespaceOf, keyOf } from '../api/resource.ts';
 import { inUseStep, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
@@ -66,7 +65,6 @@ export function createStorageVolumeController(clusterView: ClusterView, tools: C
   const depsFor = ({ metadata, spec }: StorageVolume): StorageVolumeDeps => ({
     hasMember,
     getMember: (name) => informers.members.get(name),
-    featureLevel: informers.clusters.get(clusterName)?.status?.featureLevel,
     pool: informers.storagePools.get(spec.pool),
     sharedPool: findSharedPool(informers, spec.pool),
     findNamesake: (member) =>
@@ -133,10 +131,6 @@ export function createStorageVolumeController(clusterView: ClusterView, tools: C
         enqueueWhenUnblocked(informers.storagePools, storageVolumes, clock, {
           when: affectsDependents,
           waits: (volume) => isArriving(volume) || cannotMove(volume),
-        }),
-        enqueueWhenUnblocked(informers.clusters, storageVolumes, clock, {
-          when: ({ before, after }) => before?.status?.featureLevel !== after?.status?.featureLevel,
-          waits: cannotMove,
         }),
         enqueueWhenUnblocked(informers.restrictions, storageVolumes, clock, {
           when: hasSpecChanged,

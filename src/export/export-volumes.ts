@@ -7,7 +7,7 @@ import { profiles, snapshots, storageVolumes } from '../api/generated/resources.
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
 import { expandWithExistingProfiles } from '../api/instance/expand-instance.ts';
-import { type Client, isReady, listAll, read, waitUntil } from '../restore/client.ts';
+import { type Client, isReady, listAll, read, waitUnlessFailing } from '../restore/client.ts';
 import { exportDisk } from './export-disk.ts';
 
 /** Yields the volumes of an instance's snapshot, and returns their part of the index. */
@@ -26,7 +26,7 @@ export async function* exportVolumes(
     const part = await read(client, snapshots, partName);
     if (volume === undefined || part === undefined)
       throw apiError('Conflict', `the snapshot of volume ${name} was deleted`);
-    parts.set(volume, await waitUntil(client, snapshots, part, isReady));
+    parts.set(volume, await waitUnlessFailing(client, snapshots, part, isReady));
   }
   const volumes: ExportedVolume[] = [];
   for (const [{ metadata, spec }, part] of parts) {

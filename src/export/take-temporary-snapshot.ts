@@ -6,7 +6,7 @@ import { findCondition } from '../api/conditions.ts';
 import { snapshots } from '../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../api/generated/snapshot.ts';
 import { systemClock, nowUpperBound } from '../base/clock.ts';
-import { describeState, isReady, waitUntil } from '../restore/client.ts';
+import { describeState, isReady, waitUnlessFailing } from '../restore/client.ts';
 import {
   createWithRestoreMarker,
   ignoreCancellation,
@@ -34,14 +34,19 @@ export async function takeTemporarySnapshot(
     },
     of,
   );
-  return waitUntil(job.user, snapshots, await createWithRestoreMarker(job, snapshots, wanted), (seen) => {
-    const state = evaluateCapture([seen]);
-    if ('message' in state)
-      throw apiError('Conflict', `cannot use the snapshot of ${of.name}: ${state.message}`);
-    if (findCondition(seen.status, 'Ready')?.reason === 'MemberOffline')
-      throw apiError('ServiceUnavailable', describeState(seen));
-    return isReady(seen);
-  });
+  return waitUnlessFailing(
+    job.user,
+    snapshots,
+    await createWithRestoreMarker(job, snapshots, wanted),
+    (seen) => {
+      const state = evaluateCapture([seen]);
+      if ('message' in state)
+        throw apiError('Conflict', `cannot use the snapshot of ${of.name}: ${state.message}`);
+      if (findCondition(seen.status, 'Ready')?.reason === 'MemberOffline')
+        throw apiError('ServiceUnavailable', describeState(seen));
+      return isReady(seen);
+    },
+  );
 }
 
 /** Ignores a failure, because the snapshots expire. */

@@ -42,8 +42,7 @@ export async function runHostAgent(given: HostAgentDeps, signal: AbortSignal): P
   await raceWithAbort(Promise.all(needed.map(({ synced }) => synced)), signal).catch(() => undefined);
   // Wait for the TrashItems too. Otherwise their disks would be taken for strays, or be erased with the rest of a
   // deleted instance.
-  if (hasFeature(clusters.get(clusterName)?.status, 'trash'))
-    await raceWithAbort(informers.trash.synced, signal).catch(() => undefined);
+  await raceWithAbort(informers.trash.synced, signal).catch(() => undefined);
   await deps.onSynced?.();
   if (signal.aborted) return;
   await Promise.all([
@@ -86,7 +85,8 @@ async function runLoops(deps: HostAgentDeps, informers: AgentInformers, signal: 
   });
   // There is no limit across namespaces, because a tenant's server decides how long a download takes.
   const importJobs = createJobs({ maxAtOnce: 2, spare: Infinity, signal });
-  const arrivals = new IncomingMoveJobs(deps.clock, signal);
+  const reportsBytes = (): boolean => hasFeature(informers.clusters.get(clusterName)?.status, 'byteProgress');
+  const arrivals = new IncomingMoveJobs(deps.clock, signal, reportsBytes);
   const fetches = new IncomingMoveJobs(deps.clock, signal);
   const inputSources = new SecretAndConfigMapWatches(deps.createInformer, deps.clock, signal);
   const loops = createLoops({ ...deps, arrivals, fetches, inputSources }, informers, jobs, importJobs);

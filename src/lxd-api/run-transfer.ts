@@ -46,7 +46,7 @@ async function followTransfer(
     return status?.phase === 'Completed' || message;
   };
   try {
-    await waitUntil(call, transfers, created, check, diskTimeoutMs);
+    await waitUntil(call, transfers, created, check, { stallMs: diskTimeoutMs });
     if (spec.mode === 'Move')
       await waitFor<Instance | StorageVolume>(
         call,

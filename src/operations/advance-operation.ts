@@ -14,6 +14,7 @@ import { nameRestoreFor, planBackupRestore } from './plan-backup-restore.ts';
 import { isCleanupLate, planOperation } from './plan-operation.ts';
 import { readFacts } from './read-facts.ts';
 import { fail, type Step, type Write } from './step.ts';
+import { findByteProgress } from '../api/byte-progress.ts';
 
 export interface OperationClients {
   /** The controller's own client, which reads, hands requests to members, and cleans up. */
@@ -43,7 +44,12 @@ export async function advanceOperation(
     return report(operation, await advanceBackupRestore(clients.own, operation, nowMs, signal), nowMs);
   const isCleanup = operation.status?.outcome !== undefined;
   for (let writes = 1; ; writes += 1) {
-    const step = planOperation(await readFacts(clients.own, operation, nowMs, signal));
+    const facts = await readFacts(clients.own, operation, nowMs, signal);
+    const step = planOperation(facts);
+    if (step?.kind === 'wait') {
+      const bytes = findByteProgress(facts.result) ?? findByteProgress(facts.target);
+      return report(operation, { ...step, bytes }, nowMs);
+    }
     if (step === undefined || !('object' in step)) return report(operation, step, nowMs);
     const api = isOwnWrite(step, isCleanup) ? clients.own : clients.requester;
     try {
@@ -125,6 +131,7 @@ function report(
   nowMs: number,
 ): OperationStatus {
   const status: OperationStatus = { ...structuredClone(before), phase: 'Running' };
+  delete status.byteProgress;
   switch (step?.kind) {
     case 'applied':
       return { ...status, applied: true };
@@ -149,7 +156,7 @@ function report(
         { status: 'False', reason: step.reason ?? 'Running', message },
         nowMs,
       );
-      return { ...status, progress: message };
+      return { ...status, progress: message, ...(step.bytes && { byteProgress: step.bytes }) };
     }
     case undefined:
       return status.outcome === undefined ? status : reportEnd(metadata, status, status.outcome, nowMs);

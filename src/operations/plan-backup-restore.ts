@@ -43,7 +43,9 @@ export function planBackupRestore(facts: RestoreFacts): Step | undefined {
   if (spec.cancel === true || metadata.deletionTimestamp !== undefined)
     return { kind: 'end', phase: 'Cancelled', reason: 'Cancelled', message: 'it was cancelled' };
   if (nowMs >= findDeadlineMs(operation)) return fail('TimedOut', 'timed out');
-  if (restore !== undefined) return { kind: 'wait', message: describeProgress(restore) };
+  const bytes = restore?.status?.byteProgress;
+  if (restore !== undefined)
+    return { kind: 'wait', message: describeProgress(restore), ...(bytes && { bytes }) };
   return planCreation(operation, point);
 }
 

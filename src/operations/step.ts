@@ -17,6 +17,7 @@ import {
 } from '../api/instance/claim.ts';
 import { classifyProgress, type Progress, type WaitingProgress } from '../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../api/meta.ts';
+import type { ProgressAmount } from '../api/formats/progress.ts';
 
 /** An annotation on the object that an Operation has created, with the UID of that Operation. */
 export const createdByAnnotation = 'muster.dev/created-by-operation';
@@ -62,7 +63,12 @@ export type Write =
 
 export type Step =
   | Write
-  | { readonly kind: 'wait'; readonly message: string; readonly reason?: 'Blocked' | 'MemberOffline' }
+  | {
+      readonly kind: 'wait';
+      readonly message: string;
+      readonly reason?: 'Blocked' | 'MemberOffline';
+      readonly bytes?: ProgressAmount | undefined;
+    }
   /** Records `status.applied`, so that the action is never repeated. */
   | { readonly kind: 'applied' }
   | { readonly kind: 'remember'; readonly formerRoot: OperationStatusFormerRoot }

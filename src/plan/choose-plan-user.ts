@@ -41,7 +41,9 @@ export async function choosePlanUser(
   const view = viewStore(store);
   const repository = view.get(gitRepositories, { namespace, name });
   if (repository === undefined)
-    throw apiError('NotFound', `GitRepository "${name}" not found in namespace ${namespace}`);
+    throw apiError('NotFound', `GitRepository "${name}" not found in namespace ${namespace}`, {
+      kind: 'GitRepository',
+    });
   const { serviceAccountName: account, decryptionSecretName: keyName } = repository.spec;
   if (view.get(serviceAccounts, { namespace, name: account }) === undefined) {
     if (may('get')) return asCaller;

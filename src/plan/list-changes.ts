@@ -102,7 +102,9 @@ function listAsRepository(
 ): ChangeList {
   const repository = sandbox.peek(gitRepositories, name);
   if (repository === undefined)
-    throw apiError('NotFound', `GitRepository "${name.name}" not found in namespace ${name.namespace}`);
+    throw apiError('NotFound', `GitRepository "${name.name}" not found in namespace ${name.namespace}`, {
+      kind: 'GitRepository',
+    });
   const plan = planCommit(repository, parsed, kinds);
   refuseProblems(plan.problems);
   const before = parseInventory(sandbox.peek(configMaps, inventoryName(inventoryIdOf(repository))));

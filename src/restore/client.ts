@@ -8,7 +8,8 @@ import { systemClock, type Clock } from '../base/clock.ts';
 import type { ApiEndpoint } from '../runtime/api-connection.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { retryDuringElection } from '../runtime/retry-during-election.ts';
-import { pollUntil, watchUntil } from '../runtime/watch-until.ts';
+import { pollUntil } from '../runtime/watch-until.ts';
+import { waitUntil } from '../runtime/wait-for.ts';
 
 /** An API client for one user, on a member or in the CLI. Every step of a restore is an ordinary request of that user. */
 export interface Client {
@@ -55,27 +56,34 @@ interface Awaited extends KubernetesObject {
   readonly status?: { readonly conditions?: Condition[] | undefined } | undefined;
 }
 
-/** Waits until `isDone`, which may throw to give up. */
-export function waitFor<T extends Awaited>(
+/** Waits until `isDone`, which may throw to give up, whatever the object reports meanwhile. */
+export function waitThroughFailures<T extends Awaited>(
   client: Client,
   resource: Resource<T>,
-  { metadata: { name, uid } }: T,
+  object: T,
   isDone: (seen: T) => Promise<boolean> | boolean,
-  limitMs = longestDiskWorkMs,
+  totalMs = longestDiskWorkMs,
 ): Promise<T> {
-  const endMs = systemClock.monotonicMs() + limitMs;
-  return watchUntil(client, resource, { namespace: client.namespace, name }, async (seen) => {
-    if (seen === undefined || seen.metadata.uid !== uid || seen.metadata.deletionTimestamp !== undefined)
-      throw apiError('Conflict', `${resource.kind} ${name} was deleted meanwhile`);
-    if (await isDone(seen)) return seen;
-    if (systemClock.monotonicMs() <= endMs) return undefined;
-    throw apiError('Timeout', `${describeState(seen)}; gave up after ${limitMs / 60_000} minutes`);
+  const explainDeletion = (subject: string): Error =>
+    apiError('Conflict', `${subject} was deleted meanwhile`);
+  const check = async (seen: T): Promise<string | true> => {
+    if (seen.metadata.deletionTimestamp !== undefined)
+      throw explainDeletion(`${resource.kind} ${seen.metadata.name}`);
+    return (await isDone(seen)) || describeState(seen);
+  };
+  const named = { ...object, metadata: { ...object.metadata, namespace: client.namespace } };
+  return waitUntil(client, resource, named, check, {
+    rereads: true,
+    stallMs: Infinity,
+    totalMs,
+    explainDeletion,
+    explainTimeout: (state) => apiError('Timeout', `${state}; gave up after ${totalMs / 60_000} minutes`),
   });
 }
 
-/** Like `waitFor`, but also throws the object's own error message if the object keeps failing. */
-export function waitUntil<T extends Awaited>(
-  ...[client, resource, object, isDone, limitMs]: Parameters<typeof waitFor<T>>
+/** Like `waitThroughFailures`, but throws the object's own error message if the object keeps failing. */
+export function waitUnlessFailing<T extends Awaited>(
+  ...[client, resource, object, isDone, limitMs]: Parameters<typeof waitThroughFailures<T>>
 ): Promise<T> {
   let lastMs = systemClock.monotonicMs();
   let leftMs = client.troubleMs ?? 20_000;
@@ -89,7 +97,7 @@ export function waitUntil<T extends Awaited>(
     if (leftMs < 0) throw apiError('InternalError', describeState(seen));
     return false;
   };
-  return waitFor(client, resource, object, check, limitMs);
+  return waitThroughFailures(client, resource, object, check, limitMs);
 }
 
 export function isReady({ status }: Awaited): boolean {

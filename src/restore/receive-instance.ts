@@ -14,7 +14,7 @@ import type { Resource } from '../api/resource.ts';
 import { nameSnapshotOf, shortNameOf } from '../api/storage/snapshot-names.ts';
 import { describeError } from '../base/describe-error.ts';
 import { restoreSnapshot, takeSnapshot } from './apply/overwrite-disks.ts';
-import { poll, read, dryRunCreate, waitFor, waitUntil, type Client } from './client.ts';
+import { poll, read, dryRunCreate, waitThroughFailures, waitUnlessFailing, type Client } from './client.ts';
 import {
   createWithRestoreMarker,
   ignoreCancellation,
@@ -151,7 +151,7 @@ async function fill<S extends IncomingSnapshot>(
   names: ReadonlyMap<S, string>,
 ): Promise<void> {
   const of = buildTargetReference(instance);
-  await waitUntil(job.user, instances, instance, (seen) => classifyProgress(seen).kind === 'done');
+  await waitUnlessFailing(job.user, instances, instance, (seen) => classifyProgress(seen).kind === 'done');
   sender.begin([...names.keys()]);
   for (const [snapshot, name] of names) {
     const { takenAt, expiresAt, settings } = snapshot;
@@ -168,7 +168,7 @@ async function fill<S extends IncomingSnapshot>(
 
 async function release({ user }: RestoreJob, held: Instance): Promise<Instance> {
   await update(user, held, () => ({ spec: { hold: null } }));
-  return waitFor(
+  return waitThroughFailures(
     user,
     instances,
     held,

@@ -249,7 +249,12 @@ async function writeStatus(
       stored.status?.attempts !== claimed.status?.attempts
     )
       throw new Error('another member has taken over the restore');
-    const status = { ...structuredClone(stored.status), reading: undefined, ...fields };
+    const status = {
+      ...structuredClone(stored.status),
+      reading: undefined,
+      byteProgress: undefined,
+      ...fields,
+    };
     const observedGeneration = stored.metadata.generation;
     const text = { reason, message: sanitizeAndTruncateLine(message, 2_000), observedGeneration };
     const isSuccess = fields.phase === 'Succeeded';

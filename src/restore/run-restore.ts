@@ -116,7 +116,7 @@ async function planWithClaims(
   for (let round = 1; ; round += 1) {
     const facts = await readFacts(job, of);
     const draft = await source.plan(facts);
-    const affected = hasFeature(facts, 'claims') ? listInstancesToStop(facts.present, draft) : [];
+    const affected = listInstancesToStop(facts.present, draft);
     const unclaimed = affected.filter((one) => !isClaimedBy(job, one));
     // A moving instance needs its space on the target, which the next round checks. Its source may be evacuated.
     const isMoving = unclaimed.some(({ status }) => status?.move !== undefined);

@@ -5,36 +5,55 @@ import { systemClock } from '../base/clock.ts';
 import { watchUntil, type Waiter } from './watch-until.ts';
 
 /** Returns true when done, or else what is being waited for. Throws to give up. */
-export type WaitCheck<T> = (object: T) => string | true;
+export type WaitCheck<T> = (object: T) => Promise<string | true> | string | true;
 
-const defaultTimeoutMs = 120_000;
+export interface WaitOptions<T> {
+  /** How long `check` may return the same text. The default is two minutes. */
+  readonly stallMs?: number | ((object: T) => number | undefined) | undefined;
+  /** The limit of the whole wait. The default is none. */
+  readonly totalMs?: number | undefined;
+  /** The caller's version of the object may be outdated, so only a fresh one is checked. */
+  readonly rereads?: boolean;
+  /** Gets each text of `check`, and how long it has stood. May throw to give up. */
+  readonly onWaiting?: (state: string, stoodMs: number, object: T) => void;
+  readonly explainTimeout?: (state: string, limitMs: number) => Error;
+  /** For `waitUntil`. */
+  readonly explainDeletion?: (subject: string) => Error;
+}
 
-/**
- * Watches an object, unless the version that the caller has already passes `check`. Returns undefined once it is deleted. Throws when `check` has
- * returned the same text for `waitLimit` milliseconds.
- */
+const defaultStallMs = 120_000;
+
+/** The one wait for an object that exists. Returns undefined once it is deleted, or replaced by another of its name. */
 export async function waitFor<T extends KubernetesObject>(
   waiter: Waiter,
   resource: Resource<T>,
   given: T,
   check: WaitCheck<T>,
-  waitLimit: number | ((object: T) => number | undefined) = defaultTimeoutMs,
+  options: WaitOptions<T> = {},
 ): Promise<T | undefined> {
+  const { stallMs, totalMs = Infinity, rereads, onWaiting, explainTimeout = describeTimeout } = options;
   const { clock = systemClock } = waiter;
-  const first = check(given);
+  const first = rereads === true ? undefined : await check(given);
   if (first === true) return given;
-  let last = { state: first, sinceMs: clock.monotonicMs(), object: given };
-  const { found } = await watchUntil(waiter, resource, given.metadata, (seen) => {
+  const startMs = clock.monotonicMs();
+  let last = { state: first, sinceMs: startMs, object: given };
+  const { found } = await watchUntil(waiter, resource, given.metadata, async (seen) => {
     if (seen === undefined || seen.metadata.uid !== given.metadata.uid) return { found: undefined };
-    const state = check(seen);
+    const state = await check(seen);
     if (state === true) return { found: seen };
-    if (state !== last.state) last = { state, sinceMs: clock.monotonicMs(), object: seen };
-    const timeoutMs =
-      typeof waitLimit === 'number' ? waitLimit : (waitLimit(last.object) ?? defaultTimeoutMs);
-    if (clock.monotonicMs() - last.sinceMs < timeoutMs) return undefined;
-    throw new Error(`Gave up after ${timeoutMs / 1_000} s: ${state}`);
+    const nowMs = clock.monotonicMs();
+    if (state !== last.state) last = { state, sinceMs: nowMs, object: seen };
+    onWaiting?.(state, nowMs - last.sinceMs, seen);
+    const limitMs = (typeof stallMs === 'function' ? stallMs(last.object) : stallMs) ?? defaultStallMs;
+    if (nowMs - last.sinceMs >= limitMs) throw explainTimeout(state, limitMs);
+    if (nowMs - startMs > totalMs) throw explainTimeout(state, totalMs);
+    return undefined;
   });
   return found;
+}
+
+function describeTimeout(state: string, limitMs: number): Error {
+  return new Error(`Gave up after ${limitMs / 1_000} s: ${state}`);
 }
 
 /** Like `waitFor`, but throws if the object is deleted meanwhile. */
@@ -43,7 +62,9 @@ export async function waitUntil<T extends KubernetesObject>(
 ): Promise<T> {
   const found = await waitFor(...order);
   if (found !== undefined) return found;
-  throw new Error(`${order[1].kind} ${order[2].metadata.name} was deleted meanwhile`);
+  const [, { kind }, { metadata }, , options] = order;
+  const subject = `${kind} ${metadata.name}`;
+  throw options?.explainDeletion?.(subject) ?? new Error(`${subject} was deleted meanwhile`);
 }
 
 /** Like `waitUntil`, but `judge` sees only the condition of this type, once that describes the current spec. */

@@ -16,6 +16,7 @@ import { instanceHostName, volumeName } from '../hostagent/shared/instance-names
 import { findVolumePool } from '../hostagent/host/find-volume-pool.ts';
 import { volumeIdOf } from '../hostagent/shared/volume-id.ts';
 import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
+import type { ProgressAmount } from '../api/formats/progress.ts';
 
 type FillServerDeps = ServingDeps<{ readonly host: Host }>;
 
@@ -62,7 +63,12 @@ async function serve(
   asked.response.writeHead(200, { 'content-type': 'application/x-ndjson' }).flushHeaders();
   try {
     report({
-      isShared: await fill(host, { ...order, ...filled }, (progress) => report({ progress }), asked.signal),
+      isShared: await fill(
+        host,
+        { ...order, ...filled },
+        (progress, bytes) => report({ progress, bytes }),
+        asked.signal,
+      ),
     });
   } catch (error) {
     report({ error: describeError(error) });
@@ -92,7 +98,7 @@ async function findFilled(
 async function fill(
   host: Host,
   order: Filled & DiskFillQuery,
-  report: (progress: string) => void,
+  report: (progress: string, bytes?: ProgressAmount) => void,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { driver, pool } = await findVolumePool(host, order.volume);

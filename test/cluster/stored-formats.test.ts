@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { cp, readFile } from 'node:fs/promises';
 import path from 'node:path';
 
-import { ownFeatureLevels, lastAutomaticLevel } from '../../src/api/cluster/feature-level.ts';
+import { ownFeatureLevels, baseLevel } from '../../src/api/cluster/feature-level.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { clusterTimeoutMs } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
@@ -61,7 +61,7 @@ describe('cluster: what earlier commits have stored', function () {
       );
       await expectObjects(commit);
       const level = 'kubectl get cluster cluster -o jsonpath={.status.featureLevel}';
-      await expectOutput(`echo $(($(${level}) >= ${lastAutomaticLevel}))`, '1');
+      await expectOutput(`echo $(($(${level}) >= ${baseLevel}))`, '1');
       // A field of level 4.
       const proxy = '{"ignoreHosts":["example.org"]}';
       const patch = `kubectl patch cluster cluster --type=merge -p '{"spec":{"proxy":${proxy}}}'`;

@@ -11,13 +11,12 @@ import { listMembers } from '../support/observers/member-roles.ts';
 
 describe('cluster: upgrades', function () {
   this.timeout(clusterTimeoutMs);
-  /** What each member's release can do; '1' is the release before this one. */
+  /** The newest feature level of each member's release. */
   const levels = new Map<string, string>();
   const open = useTestCluster({
     name: 'upgrade',
-    subnet: 20,
     members: 3,
-    runtime: ({ name }) => ({ environment: { MUSTER_ARTIFICIAL_FEATURE_LEVEL: levels.get(name) ?? '1' } }),
+    runtime: ({ name }) => ({ environment: { MUSTER_ARTIFICIAL_FEATURE_LEVEL: levels.get(name) ?? '5' } }),
     async prepare(cluster) {
       await applyImage(cluster);
       await applyInstances(cluster, ['a', 'b', 'c']);
@@ -40,7 +39,7 @@ describe('cluster: upgrades', function () {
     });
   }
 
-  const tryHold = () =>
+  const tryNewField = () =>
     open().kubectl([
       'patch',
       'instance',
@@ -48,30 +47,32 @@ describe('cluster: upgrades', function () {
       '--dry-run=server',
       '--type=merge',
       '-p',
-      '{"spec":{"hold":"x"}}',
+      '{"spec":{"snapshots":{"withVolumes":true}}}',
     ]);
 
   it('runs mixed releases, one upgraded after the other', async () => {
-    await waitFor(['Online', 'Online', 'Online'], 1);
-    await restart(open().lab.member(1), '2');
-    await waitFor(['Online', 'Online', 'Online'], 1, 2);
-    await restart(open().lab.member(2), '2');
-    await waitFor(['Online', 'Online', 'Online'], 1);
+    await waitFor(['Online', 'Online', 'Online'], 5);
+    await restart(open().lab.member(1), '6');
+    await waitFor(['Online', 'Online', 'Online'], 5, 2);
+    await restart(open().lab.member(2), '6');
+    await waitFor(['Online', 'Online', 'Online'], 5);
     await applyInstances(open(), ['during']);
-    await assert.rejects(tryHold(), /spec.hold needs feature level 2/);
+    await assert.rejects(tryNewField(), /spec.snapshots.withVolumes needs feature level 6/);
   });
 
-  it('raises the feature level when the last member is upgraded', async () => {
-    await restart(open().lab.member(3), '2');
-    await waitFor(['Online', 'Online', 'Online'], 2);
-    await tryHold();
+  it('raises the feature level when the upgrade is finished', async () => {
+    await restart(open().lab.member(3), '6');
+    await waitFor(['Online', 'Online', 'Online'], 5);
+    await runMuster(open(), ['cluster', 'upgrade', '--finish']);
+    await waitFor(['Online', 'Online', 'Online'], 6);
+    await tryNewField();
   });
 
   it('blocks a member that returns with too old a release, and keeps its instances running', async () => {
     const old = open().lab.member(3);
     const before = await readContainers(old);
-    await restart(old, '1');
-    await waitFor(['Online', 'Online', 'Blocked'], 2);
+    await restart(old, '5');
+    await waitFor(['Online', 'Online', 'Blocked'], 6);
     const [, , blocked] = await listMembers(open());
     assert.match(blocked?.status?.message ?? '', /is older than the other members .*upgrade it/);
     assert.deepEqual(await readContainers(old), before);
@@ -87,20 +88,20 @@ describe('cluster: upgrades', function () {
   });
 
   it('unblocks an outdated member once it is upgraded', async () => {
-    await restart(open().lab.member(3), '2');
-    await waitFor(['Online', 'Online', 'Online'], 2);
+    await restart(open().lab.member(3), '6');
+    await waitFor(['Online', 'Online', 'Online'], 6);
   });
 
   it('does not raise the level for an offline member, unless the user confirms it', async () => {
-    await restart(open().lab.member(1), '6');
-    await restart(open().lab.member(2), '6');
+    await restart(open().lab.member(1), '7');
+    await restart(open().lab.member(2), '7');
     await stopMember(open().lab.member(3));
-    await waitFor(['Online', 'Online', 'Offline'], 2);
+    await waitFor(['Online', 'Online', 'Offline'], 6);
     const { code, stderr } = await tryMuster(open(), ['cluster', 'upgrade', '--finish']);
     assert.equal(code, 2);
     assert.match(stderr, /Member n3 is offline, and has not reported[^]*pass --yes/);
-    await waitFor(['Online', 'Online', 'Offline'], 2);
-    await runMuster(open(), ['cluster', 'upgrade', '--finish', '--yes']);
     await waitFor(['Online', 'Online', 'Offline'], 6);
+    await runMuster(open(), ['cluster', 'upgrade', '--finish', '--yes']);
+    await waitFor(['Online', 'Online', 'Offline'], 7);
   });
 });

@@ -16,7 +16,7 @@ const writer = 'while :; do echo >>/root/log; echo >>/data/log; done';
 describe('cluster: a backup captures an instance with its volumes', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // the later tests use the instance of the first
-  const cluster = useTestCluster({ name: 'capture', subnet: 42, members: 1, prepare: applyImage });
+  const cluster = useTestCluster({ name: 'capture', members: 1, prepare: applyImage });
   const muster = (...args: readonly string[]) => runMuster(cluster(), args);
   const sh = (name: string, script: string) => cluster().kubectl(['exec', name, '--', 'sh', '-c', script]);
   const script = (text: string): string[] => ['sh', '-c', text];
@@ -94,19 +94,6 @@ describe('cluster: a backup captures an instance with its volumes', function () 
     }));
     assert.deepEqual(results['data-dir'], new Error('exceeded quota'));
     assert.equal(assertTaken(results['on-dir']).spec.group?.length, 1);
-  });
-
-  it('snapshots the disks sequentially below feature level 4', async () => {
-    const results = await captureInstance(cluster(), 'on-dir', (real) => ({
-      async get(resource, name, signal) {
-        const found = await real.get(resource, name, signal);
-        return found?.kind === 'Cluster' ? { ...found, status: { featureLevel: 3 } } : found;
-      },
-    }));
-    assert.deepEqual(
-      Object.values(results).map((result) => assertTaken(result).spec.group),
-      [undefined, undefined],
-    );
   });
 
   it('takes the snapshots between the pre-backup and post-backup commands', async () => {

@@ -18,10 +18,9 @@ import { applyImage, waitUntilReady } from '../support/workloads/instances.ts';
 describe('cluster: a restore and a removal whose client is killed, and then the leader', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each continues where the previous one ended
-  const environment: Record<string, string> = { MUSTER_ARTIFICIAL_FEATURE_LEVEL: '3' };
+  const environment: Record<string, string> = { MUSTER_ARTIFICIAL_FEATURE_LEVEL: '5' };
   const cluster = useTestCluster({
     name: 'cutoff',
-    subnet: 57,
     members: 3,
     runtime: () => ({ environment }),
     prepare: applyImage,
@@ -59,13 +58,13 @@ describe('cluster: a restore and a removal whose client is killed, and then the 
     await cluster().lab.start(leader);
   }
 
-  it('restores a backup of feature level 3 on two of three hosts', async () => {
+  it('restores a backup of feature level 5 on two of three hosts', async () => {
     await muster('launch', 'busybox', 'db', '--target', 'n3');
     await muster('exec', 'db', '--', 'sh', '-c', 'echo kept >/kept');
     await mkdir(place());
     await muster('backup', 'create', 'nightly', place(), '--member', 'n1');
     await muster('backup', 'run', 'nightly');
-    assert.equal((await cluster().get(clusters, 'cluster')).status?.featureLevel, 3);
+    assert.equal((await cluster().get(clusters, 'cluster')).status?.featureLevel, 5);
     delete environment['MUSTER_ARTIFICIAL_FEATURE_LEVEL'];
     await restoreOnNewHosts(cluster(), [place()], 2);
     await cluster().kubectl(['wait', '--for=condition=Online', 'member/n2']);

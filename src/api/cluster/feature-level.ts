@@ -5,22 +5,24 @@
 export interface FeatureLevels {
   /** The highest level that this release supports. */
   readonly newest: number;
-  /** The lowest level that this release supports. */
+  /** The lowest level whose stores and backups this release opens. */
   readonly oldest: number;
 }
 
-/** The levels of this release. `features.ts` and `apiserver/admission/feature-level.ts` list what each level added. */
+/** The levels of this release. `features.ts` and `apiserver/admission/feature-level.ts` list what each level above `baseLevel` added. */
 export const ownFeatureLevels: FeatureLevels = { newest: 7, oldest: 1 };
 
-/** A cluster rises to this level as soon as all members support it. Higher levels wait: see `upgrade-hold.ts`. */
-export const lastAutomaticLevel = 5;
+/**
+ * The lowest level at which this release writes. Its leader raises a cluster to it at once, which blocks the members of
+ * older releases. Higher levels wait: see `upgrade-hold.ts`.
+ */
+export const baseLevel = 5;
 
 export const finishUpgradeCommand = 'muster cluster upgrade --finish';
 
 /** Explains a refusal; completes "spec.field …". */
 export function describeMissingLevel(needed: number, present: number | undefined): string {
-  const remedy = needed > lastAutomaticLevel ? `, then run "${finishUpgradeCommand}"` : ' first';
-  return `needs feature level ${needed}, and the cluster's is ${present ?? 'unknown'}; upgrade all members${remedy}`;
+  return `needs feature level ${needed}, and the cluster's is ${present ?? 'unknown'}; upgrade all members, then run "${finishUpgradeCommand}"`;
 }
 
 /** Why a release with these levels cannot work in a cluster of that level; completes "Muster 1.2 …". */

@@ -3,7 +3,7 @@ import { isTrue } from '../conditions.ts';
 import { formatTimestamp } from '../formats/timestamp.ts';
 import type { Cluster } from '../generated/cluster.ts';
 import type { Member, MemberStatusFeatureLevels } from '../generated/member.ts';
-import { finishUpgradeCommand, lastAutomaticLevel, type FeatureLevels } from './feature-level.ts';
+import { finishUpgradeCommand, baseLevel, type FeatureLevels } from './feature-level.ts';
 import { listFeaturesBetween } from './features.ts';
 import { listJoinedMembers } from './member-state.ts';
 
@@ -81,8 +81,7 @@ export function findUpgradeHold(
   members: readonly Member[],
 ): UpgradeHoldReport | undefined {
   const { featureLevel = Infinity, upgradeHold } = cluster?.status ?? {};
-  const known =
-    featureLevel === lastAutomaticLevel && upgradeHold === undefined ? inferLevels(members) : members;
+  const known = featureLevel === baseLevel && upgradeHold === undefined ? inferLevels(members) : members;
   const level = Math.max(...listJoinedMembers(known).map(newestLevelOf));
   if (cluster === undefined || level <= featureLevel) return undefined;
   const hold = evaluateUpgradeHold(cluster, known, level);
@@ -97,7 +96,7 @@ function inferLevels(members: readonly Member[]): readonly Member[] {
   const runs = ({ status }: Member, minor: string): boolean =>
     status?.version?.startsWith(`${minor}.`) === true;
   if (!members.some((member) => runs(member, '0.4'))) return members;
-  const featureLevels = { newest: lastAutomaticLevel + 1 };
+  const featureLevels = { newest: baseLevel + 1 };
   return members.map((member) =>
     runs(member, '0.5') ? { ...member, status: { ...member.status, featureLevels } } : member,
   );
@@ -111,10 +110,9 @@ export function buildFeatureLevelsStatus(
   nowMs: number,
 ): MemberStatusFeatureLevels {
   const { featureLevel = Infinity, upgradeHold } = cluster?.status ?? {};
-  if (own.newest <= Math.max(featureLevel, lastAutomaticLevel)) return { ...own };
+  if (own.newest <= Math.max(featureLevel, baseLevel)) return { ...own };
   // A leader of 0.4.0 raises the level to what the members last reported, unless `upgradeHold` makes that write invalid.
-  if (featureLevel <= lastAutomaticLevel && upgradeHold === undefined)
-    return { ...own, newest: lastAutomaticLevel };
+  if (featureLevel <= baseLevel && upgradeHold === undefined) return { ...own, newest: baseLevel };
   const since = reported?.newest === own.newest ? reported.since : undefined;
   return { ...own, since: since ?? formatTimestamp(nowMs) };
 }

@@ -9,14 +9,29 @@ export interface ByteProgress {
   readonly isUpperBound?: boolean;
 }
 
+/** How much of some work is done. A status has it as `byteProgress`, beside a message that says the same in words. */
+export interface ProgressAmount {
+  readonly done: number;
+  readonly total?: number | undefined;
+}
+
 /** A rate over a shorter time would mostly measure buffers. */
 const shortestMs = 2_000;
 
-/** Returns a function that describes one piece of work, such as `1.0GiB of 4.0GiB read (25 %), about 3m left`. */
+/** Returns a function that gives the progress of one piece of work, in words and in numbers. */
 export function createProgressMeter(
   clock: Pick<Clock, 'monotonicMs'>,
   verb: string,
-): (amount: ByteProgress) => string {
+): (bytes: ByteProgress) => readonly [text: string, amount: ProgressAmount] {
+  const describe = createDescriber(clock, verb);
+  return (bytes) => {
+    const { doneBytes: done, totalBytes: total = 0, isUpperBound = false } = bytes;
+    return [describe(bytes), total === 0 || done > total || isUpperBound ? { done } : { done, total }];
+  };
+}
+
+/** Its texts are like `1.0GiB of 4.0GiB read (25 %), about 3m left`. */
+function createDescriber(clock: Pick<Clock, 'monotonicMs'>, verb: string): (bytes: ByteProgress) => string {
   let first: { readonly atMs: number; readonly bytes: number } | undefined;
   return ({ doneBytes, totalBytes = 0, isUpperBound = false }) => {
     const nowMs = clock.monotonicMs();
@@ -41,7 +56,7 @@ export async function* withProgressReports<T extends Uint8Array>(
   clock: Pick<Clock, 'monotonicMs'>,
   chunks: AsyncIterable<T>,
   { verb, totalBytes }: { readonly verb: string; readonly totalBytes: number },
-  report: (progress: string) => unknown,
+  report: (progress: string, amount: ProgressAmount) => unknown,
 ): AsyncGenerator<T> {
   const describe = createProgressMeter(clock, verb);
   let doneBytes = 0;
@@ -51,7 +66,7 @@ export async function* withProgressReports<T extends Uint8Array>(
     doneBytes += chunk.length;
     yield chunk;
     if (clock.monotonicMs() - reportedMs < shortestMs) continue;
-    await report(describe({ doneBytes, totalBytes }));
+    await report(...describe({ doneBytes, totalBytes }));
     reportedMs = clock.monotonicMs();
   }
 }

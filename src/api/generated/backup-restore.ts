@@ -227,6 +227,7 @@ export interface BackupRestoreStatus {
    * The items that have started, in the order of spec.items.
    */
   items?: BackupRestoreStatusItem[] | undefined;
+  byteProgress?: BackupRestoreStatusByteProgress | undefined;
   /**
    * Complete or Failed becomes True when it finishes, as for a Job. Ready is True once it has succeeded.
    */
@@ -336,4 +337,17 @@ export interface BackupRestoreStatusItem {
    * How often the member has failed to unpack the content. The third failure is final.
    */
   failures?: number | undefined;
+}
+/**
+ * The progress while a member reads a disk from the backup.
+ */
+export interface BackupRestoreStatusByteProgress {
+  /**
+   * The bytes so far.
+   */
+  done: number;
+  /**
+   * All bytes. Absent while that is not known, or if only differences are copied.
+   */
+  total?: number | undefined;
 }

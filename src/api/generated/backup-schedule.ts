@@ -1,5 +1,6 @@
 // generated from crds/backup-schedule.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type { BackupRestoreStatusByteProgress } from './backup-restore.ts';
 
 /**
  * Backs up the cluster on a schedule: the store, instance disks, volumes and images. Backups contain every Secret and the CA key, so writing a schedule requires permission to get /muster/v1/backup. Deleting a schedule keeps its backups.
@@ -255,6 +256,7 @@ export interface BackupScheduleStatusRunning {
    * The progress.
    */
   message?: string | undefined;
+  byteProgress?: BackupScheduleStatusRunningByteProgress | undefined;
   items?: BackupScheduleStatusRunningItems | undefined;
 }
 /**
@@ -418,3 +420,4 @@ export interface BackupScheduleStatusDrillLastRunInstance {
    */
   message: string;
 }
+export type BackupScheduleStatusRunningByteProgress = BackupRestoreStatusByteProgress;

@@ -92,7 +92,7 @@ export interface ClusterSpec {
   proxy?: ClusterProxy | undefined;
 }
 /**
- * Keeps erased disks, so that they can be restored. Requires feature level 5.
+ * Keeps erased disks, so that they can be restored.
  */
 export interface ClusterTrash {
   /**

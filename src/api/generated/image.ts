@@ -1,5 +1,6 @@
 // generated from crds/image.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type { BackupRestoreStatusByteProgress } from './backup-restore.ts';
 
 /**
  * A root file system or disk from which instances are created. It is identified by the SHA-256 of its file, and replicated to as many members as the Cluster's imagesMinimalReplica requires. The sub-resource content is the file itself.
@@ -167,4 +168,6 @@ export interface ImageStatusMember {
    * The progress, or what went wrong.
    */
   message?: string | undefined;
+  byteProgress?: ImageStatusMemberByteProgress | undefined;
 }
+export type ImageStatusMemberByteProgress = BackupRestoreStatusByteProgress;

@@ -1,5 +1,6 @@
 // generated from crds/instance.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
+import type { BackupRestoreStatusByteProgress } from './backup-restore.ts';
 import type { InstanceSetStatusProfileLimit } from './instance-set.ts';
 
 /**
@@ -1477,8 +1478,9 @@ export interface InstanceStatus {
    */
   pastRequests?: string[] | undefined;
   restored?: InstanceStatusRestored | undefined;
+  byteProgress?: InstanceStatusByteProgress | undefined;
   /**
-   * The controller sets Resolved (everything that the instance refers to exists) and Placed (it has a member). The member sets Prepared (its disk exists), Running, and Ready (it matches its spec: stopped, or running with an address on every network). From feature level 5 it also sets Serving: the instance runs, is reachable on its networks and passes its readiness checks, even if its spec is not carried out yet. While the instance has no member, Ready explains why. While its member is offline, Running, Serving and Ready are Unknown. From feature level 6, Degraded is present while a running instance has had an OOM kill in the last hour, waits for memory, has a nearly full disk or volume, or has lost lxcfs. OverSize is present if the files of a restored or resized root disk leave no space within its size. StandbyFresh, Healable and Survivable report the protection that it asks for. SnapshotsTaken is present, and false, while its last scheduled snapshot is missing.
+   * The controller sets Resolved (everything that the instance refers to exists) and Placed (it has a member). The member sets Prepared (its disk exists), Running, and Ready (it matches its spec: stopped, or running with an address on every network). It also sets Serving: the instance runs, is reachable on its networks and passes its readiness checks, even if its spec is not carried out yet. While the instance has no member, Ready explains why. While its member is offline, Running, Serving and Ready are Unknown. From feature level 6, Degraded is present while a running instance has had an OOM kill in the last hour, waits for memory, has a nearly full disk or volume, or has lost lxcfs. OverSize is present if the files of a restored or resized root disk leave no space within its size. StandbyFresh, Healable and Survivable report the protection that it asks for. SnapshotsTaken is present, and false, while its last scheduled snapshot is missing.
    */
   conditions?: Condition[] | undefined;
 }
@@ -1572,6 +1574,7 @@ export interface InstanceStatusMove {
    * The progress of the phase, or what blocks it.
    */
   message?: string | undefined;
+  byteProgress?: InstanceStatusMoveByteProgress | undefined;
 }
 /**
  * A volume, as it was when the move began.
@@ -2072,7 +2075,7 @@ export interface InstanceStatusSwap {
   phase: 'Requested' | 'Done' | 'Failed';
 }
 /**
- * The disruption that is under way. An instance has one at a time: others wait for it, or are refused with its holder. Only deletion and healing do not wait. Needs feature level 5.
+ * The disruption that is under way. An instance has one at a time: others wait for it, or are refused with its holder. Only deletion and healing do not wait.
  */
 export interface InstanceStatusClaim {
   /**
@@ -2179,5 +2182,7 @@ export type InstanceCloudInitSshKeyValueFrom = InstanceCloudInitUserDataFrom;
 export type InstanceEnvValueFrom = InstanceCloudInitUserDataFrom;
 export type InstanceFileSecretRef = InstanceEnvFromSecretRef;
 export type InstanceFileConfigMapRef = InstanceEnvFromConfigMapRef;
+export type InstanceStatusMoveByteProgress = BackupRestoreStatusByteProgress;
 export type InstanceStatusProfileLimit = InstanceSetStatusProfileLimit;
 export type InstanceStatusStandbyNextVolume = InstanceStatusStandbyCopyVolume;
+export type InstanceStatusByteProgress = BackupRestoreStatusByteProgress;

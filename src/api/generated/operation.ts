@@ -1,9 +1,9 @@
 // generated from crds/operation.yaml; do not edit
 import type { Condition, ObjectMeta } from '../meta.ts';
-import type { BackupRestoreTrashItem } from './backup-restore.ts';
+import type { BackupRestoreTrashItem, BackupRestoreStatusByteProgress } from './backup-restore.ts';
 
 /**
- * A one-off action on an instance or volume. The cluster carries it out once, with the permissions of the user who created it, whether or not that client stays connected. Only spec.cancel and spec.ttlSecondsAfterFinished can be changed. Requires feature level 4. LXD: operations.
+ * A one-off action on an instance or volume. The cluster carries it out once, with the permissions of the user who created it, whether or not that client stays connected. Only spec.cancel and spec.ttlSecondsAfterFinished can be changed. LXD: operations.
  */
 export interface Operation {
   apiVersion: string;
@@ -159,6 +159,7 @@ export interface OperationStatus {
    */
   applied?: boolean | undefined;
   outcome?: OperationStatusOutcome | undefined;
+  byteProgress?: OperationStatusByteProgress | undefined;
   /**
    * As on a Job, Complete is true once it has succeeded, and Failed once it has failed or was cancelled. Ready has its progress, and is true once it has succeeded.
    */
@@ -212,3 +213,4 @@ export interface OperationStatusOutcome {
   message: string;
 }
 export type OperationTrashItem = BackupRestoreTrashItem;
+export type OperationStatusByteProgress = BackupRestoreStatusByteProgress;

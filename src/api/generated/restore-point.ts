@@ -3,7 +3,7 @@ import type { Condition, ObjectMeta } from '../meta.ts';
 import type { InstanceStatusStandbyCopyCapture } from './instance.ts';
 
 /**
- * The instances and volumes of one namespace in one finished cluster backup. The cluster creates it, and deletes it with the backup or its schedule; users can only read it. An Operation with the action RestoreBackup restores from it. Requires feature level 4.
+ * The instances and volumes of one namespace in one finished cluster backup. The cluster creates it, and deletes it with the backup or its schedule; users can only read it. An Operation with the action RestoreBackup restores from it.
  */
 export interface RestorePoint {
   apiVersion: string;

@@ -7,6 +7,7 @@ import type {
   InstanceStatusDeletion,
   InstanceStatusRecovery,
 } from './instance.ts';
+import type { BackupRestoreStatusByteProgress } from './backup-restore.ts';
 
 /**
  * A custom volume, which outlives the instances that use it. Instances attach it with disk.volume in a device, and run on the volume's member. Its files have the same owners in each of those instances.
@@ -155,6 +156,7 @@ export interface StorageVolumeStatus {
    * The path of its files on that member. Absent until the volume is created.
    */
   path?: string | undefined;
+  byteProgress?: StorageVolumeStatusByteProgress | undefined;
   /**
    * Placed: it has a member. InUse: an instance refers to it. Ready: it exists and can be used. OverSize is present if its files leave no space within its size after a restore or a resize. SnapshotsTaken is present, and false, while its last scheduled snapshot is missing.
    */
@@ -240,3 +242,4 @@ export type StorageVolumeStatusSwap = InstanceStatusSwap;
 export type StorageVolumeStatusRestored = InstanceStatusRestored;
 export type StorageVolumeStatusDeletion = InstanceStatusDeletion;
 export type StorageVolumeStatusRecovery = InstanceStatusRecovery;
+export type StorageVolumeStatusByteProgress = BackupRestoreStatusByteProgress;

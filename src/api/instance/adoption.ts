@@ -1,5 +1,6 @@
 import type { Instance } from '../generated/instance.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
+import type { ProgressAmount } from '../formats/progress.ts';
 
 /** The `spec.hold` of an object that `muster adopt` has not handed over yet, or has given back. */
 export const adoptionHold = 'adoption';
@@ -27,7 +28,9 @@ export interface DiskFillQuery {
  * directory instead of holding a copy.
  */
 export type DiskFillProgress =
-  { readonly error: string } | { readonly isShared: boolean } | { readonly progress: string };
+  | { readonly error: string }
+  | { readonly isShared: boolean }
+  | { readonly progress: string; readonly bytes?: ProgressAmount | undefined };
 
 /** The `spec.from` of a container without an image. A VM needs none to start with an empty disk. */
 export const emptyDiskSource = { kind: 'Empty', name: 'none' } as const;

@@ -11,7 +11,7 @@ export function isReady(instance: Instance): boolean {
 
 /** Whether the instance answers requests now, even if its spec is not carried out or it is about to be disrupted. */
 export function isServing({ metadata, status }: Instance): boolean {
-  // Below feature level 5, members do not report `Serving`.
+  // A status from before feature level 5 has no `Serving`.
   const said = findCondition(status, servingCondition) ?? findCondition(status, readyCondition);
   return metadata.deletionTimestamp === undefined && status?.state === 'Running' && said?.status === 'True';
 }

@@ -65,5 +65,6 @@ export function enterPhase(
     throw new Error(
       `the ${writer} of a move cannot change its phase from ${move.phase ?? 'Pending'} to ${phase}`,
     );
-  return { ...move, phase, message };
+  const { byteProgress: _outdated, ...rest } = move;
+  return { ...rest, phase, message };
 }

@@ -1,4 +1,3 @@
-import { hasFeature } from '../cluster/features.ts';
 import type { Cluster } from '../generated/cluster.ts';
 import type { Instance } from '../generated/instance.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
@@ -20,7 +19,7 @@ export const skipTrashAnnotation = 'muster.dev/skip-trash';
 
 /** Returns 0 if the trash is off. */
 export function readRetentionHours(cluster: Cluster | undefined): number {
-  return hasFeature(cluster?.status, 'trash') ? (cluster?.spec?.trash?.retentionHours ?? 0) : 0;
+  return cluster?.spec?.trash?.retentionHours ?? 0;
 }
 
 /** The disk's present name in its pool. */

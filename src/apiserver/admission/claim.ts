@@ -1,8 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import { hasFeature } from '../../api/cluster/features.ts';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { clusters, operations, transfers, storageVolumes } from '../../api/generated/resources.ts';
+import { operations, transfers, storageVolumes } from '../../api/generated/resources.ts';
 import { adoptionHold } from '../../api/instance/adoption.ts';
 import {
   findDisruptionClaim,
@@ -12,7 +11,7 @@ import {
   type DisruptionClaim,
 } from '../../api/instance/claim.ts';
 import { findOwningSet } from '../../api/instance/instance-set.ts';
-import { clusterName, controllersGroup } from '../../api/names.ts';
+import { controllersGroup } from '../../api/names.ts';
 import { findDeadlineMs } from '../../api/operation-deadline.ts';
 import { findPendingDiskRequests } from '../../api/storage/disk-requests.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
@@ -44,8 +43,6 @@ export const admitDisruptionClaim: AdmissionRule = (
   const isShown = claim?.action === shown?.action && claim?.holder === shown?.holder;
   if (isShown || findBackupRestoreClaim(after) !== undefined) return undefined;
   const view = viewStore(store);
-  // Omit `status.claim` below its feature level, because an older member would not remove it when the disruption ends.
-  if (!hasFeature(view.get(clusters, { name: clusterName })?.status, 'claims')) return undefined;
   const { claim: _shown, ...rest } = after.status ?? {};
   const status = claim === undefined ? rest : { ...rest, claim: publish(claim, after, view, clock.now()) };
   return { object: { ...object, status } };

@@ -1,8 +1,6 @@
-import { lacksFeature } from '../../api/cluster/features.ts';
 import type { InstanceSpec } from '../../api/generated/instance.ts';
-import { clusters, images, instances, snapshots } from '../../api/generated/resources.ts';
+import { images, instances, snapshots } from '../../api/generated/resources.ts';
 import { isWindowsOs, newestHardwareVersion } from '../../api/instance/machines.ts';
-import { clusterName } from '../../api/names.ts';
 import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { asObject, valueAt } from '../../base/json-object.ts';
 import { instancePrefix } from '../quota/prefixes.ts';
@@ -43,7 +41,9 @@ function chooseVersion(view: StoreView, namespace: string, spec: InstanceSpec): 
   if (name !== undefined) return view.get(instances, { namespace, name })?.spec.hardwareVersion;
   // A transfer or an export carries the spec of its original.
   const { annotations = {} } = view.get(images, { namespace, name: spec.image ?? '' })?.metadata ?? {};
-  return spec.from?.kind === 'Transfer' || exportedAnnotation in annotations ? undefined : findNewest(view);
+  return spec.from?.kind === 'Transfer' || exportedAnnotation in annotations
+    ? undefined
+    : newestHardwareVersion;
 }
 
 /** Returns the name of the instance whose disk a new one copies or takes over; empty if its snapshot is missing. */
@@ -54,9 +54,4 @@ function findOriginal(
 ): string | undefined {
   if (from?.kind !== 'Snapshot') return renamedFrom;
   return view.get(snapshots, { namespace, name: from.name })?.spec.of.name ?? '';
-}
-
-function findNewest(view: StoreView): number | undefined {
-  const status = view.get(clusters, { name: clusterName })?.status;
-  return lacksFeature(status, 'hardwareVersions') ? undefined : newestHardwareVersion;
 }

@@ -141,7 +141,7 @@ function isSpareReport(member: string, stored: JsonObject, object: JsonObject): 
 
 function splitProgress(object: JsonObject): { readonly phase: unknown; readonly rest: unknown } {
   const status = asObject(object['status']);
-  const { phase, message: _message, ...move } = asObject(status['move']);
+  const { phase, message: _message, byteProgress: _bytes, ...move } = asObject(status['move']);
   return { phase, rest: { ...status, move } };
 }
 

@@ -2,11 +2,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { explainSpecRestoreRefusal, includesVolumeSnapshots } from '../../api/capture/with-volumes.ts';
 import { copyLabelsAndAnnotations } from '../../api/copy-labels-and-annotations.ts';
 import { backupLabel } from '../../api/cluster/backup.ts';
-import { lacksFeature } from '../../api/cluster/features.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import {
-  clusters,
   instances,
   operations,
   snapshots,
@@ -17,7 +15,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { transferLabel } from '../../api/link/replica.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { clusterName, snapshotFinalizer, volumeSnapshotsFinalizer } from '../../api/names.ts';
+import { snapshotFinalizer, volumeSnapshotsFinalizer } from '../../api/names.ts';
 import { findPendingDiskRequests } from '../../api/storage/disk-requests.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { formatSettings } from '../../api/storage/snapshot-settings.ts';
@@ -96,10 +94,8 @@ function readSettings(
     group: musterGroup,
     resource: snapshotSources[spec.of.kind].plural,
   }).isAllowed;
+  if (!mayRead) return undefined;
   const view = viewStore(store);
-  // Record no settings below their feature level, because a leader of an older release could not restore them.
-  const isKnown = !lacksFeature(view.get(clusters, { name: clusterName })?.status, 'snapshotSettings');
-  if (!mayRead || !isKnown) return undefined;
   const instance = spec.of.kind === 'Instance' ? view.get(instances, named) : undefined;
   const config = spec.of.kind === 'Instance' ? undefined : view.get(storageVolumes, named)?.spec.config;
   const settings = instance ? formatSettings(instance) : config && JSON.stringify({ spec: { config } });

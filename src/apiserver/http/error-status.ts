@@ -3,6 +3,7 @@ import { DeadlineError } from '../../base/deadline.ts';
 import { type ConsensusError, isConsensusError } from '../../consensus/consensus-error.ts';
 import type { HideHostPaths } from '../hide-host-paths.ts';
 import type { Exchange } from './exchange.ts';
+import { noQuorumCause } from '../../api/cluster/no-quorum.ts';
 
 /** Returns the Status that the client gets for an error, or undefined if the error is an internal bug. */
 export function statusOfError(error: unknown): Status | undefined {
@@ -38,6 +39,7 @@ function statusOfConsensusError(error: ConsensusError): Status {
       return apiError(
         'ServiceUnavailable',
         `the store is unavailable: ${error.message}; "muster doctor" lists the missing members`,
+        { causes: [{ reason: noQuorumCause, message: 'the voters have no quorum' }] },
       ).status;
     case 'Busy':
     case 'Closed':

@@ -1,11 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { buildCapture, buildGroupCapture, nameCapture } from '../../api/capture/build-capture.ts';
+import { buildGroupCapture, nameCapture } from '../../api/capture/build-capture.ts';
 import { backupLabel } from '../../api/cluster/backup.ts';
-import { lacksFeature } from '../../api/cluster/features.ts';
 import { findCondition } from '../../api/conditions.ts';
-import { clusters, snapshots } from '../../api/generated/resources.ts';
+import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
-import { clusterName } from '../../api/names.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
@@ -23,8 +21,6 @@ type Results = Map<string, Error | Snapshot>;
 
 interface Capture {
   readonly schedule: string;
-  /** Whether all members run a release that supports a Snapshot's `spec.group`. */
-  readonly hasGroups: boolean;
   readonly results: Results;
 }
 
@@ -47,8 +43,6 @@ export async function captureGroup(
 ): Promise<ReadonlyMap<string, Error | Snapshot>> {
   const results: Results = new Map();
   try {
-    const cluster = await deps.clusterApi.get(clusters, { name: clusterName }, signal);
-    const hasGroups = !lacksFeature(cluster?.status, 'snapshotGroups');
     // Look up each subject's member again, because it may have moved since the group was formed.
     const members = new Map<ItemToBackUp, string>();
     for (const subject of group)
@@ -56,10 +50,9 @@ export async function captureGroup(
         (member) => members.set(subject, member),
         (error: unknown) => results.set(subject.uid, toError(error)),
       );
-    const size = hasGroups ? maxSnapshots : 1;
     for (const local of Map.groupBy(members.keys(), (subject) => members.get(subject)).values())
-      for (let at = 0; at < local.length; at += size)
-        await captureTogether(deps, local.slice(at, at + size), { schedule, hasGroups, results }, signal);
+      for (let at = 0; at < local.length; at += maxSnapshots)
+        await captureTogether(deps, local.slice(at, at + maxSnapshots), { schedule, results }, signal);
   } catch (error) {
     for (const { uid } of group) if (!results.has(uid)) results.set(uid, toError(error));
   }
@@ -94,9 +87,7 @@ async function captureTogether(
     nowMs: deps.clock.now(),
   } as const;
   const disks = subjects.map(describeSource);
-  const parts = capture.hasGroups
-    ? buildGroupCapture(request, disks)
-    : disks.map((of) => buildCapture(request, of));
+  const parts = buildGroupCapture(request, disks);
   const names = new Map(subjects.map((subject) => [subject, nameCapture(request, describeSource(subject))]));
   const blocker =
     (await createSnapshots(deps, subjects, parts, signal)) ??

@@ -1,11 +1,9 @@
 import { buffer } from 'node:stream/consumers';
 import { namespaces } from '../../api/builtin.ts';
-import { hasFeature } from '../../api/cluster/features.ts';
 import { summarizeRestorePoint, inheritBackupsAnnotation } from '../../api/cluster/restore-point.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
-import { backupSchedules, clusters, restorePoints } from '../../api/generated/resources.ts';
+import { backupSchedules, restorePoints } from '../../api/generated/resources.ts';
 import type { RestorePoint } from '../../api/generated/restore-point.ts';
-import { clusterName } from '../../api/names.ts';
 import { readyCondition, reportCondition } from '../../api/report-condition.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { raceWithAbort } from '../../base/race-with-abort.ts';
@@ -50,7 +48,6 @@ const recheckMs = 60 * 60_000;
 /** Unlike a bucket, a directory is not billed by the request. */
 const directoryRecheckMs = 5 * 60_000;
 const retryMs = 5 * 60_000;
-const upgradeMs = 30_000;
 
 /** Keeps the RestorePoints of this member's schedules equal to the backups at their destinations, until the signal aborts. */
 export async function reconcilePoints(deps: PointDeps, signal: AbortSignal): Promise<void> {
@@ -93,8 +90,6 @@ async function reconcile(
   const known = published.get(name);
   published.delete(name);
   if (schedule !== undefined && schedule.spec.member !== deps.member) return undefined;
-  const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
-  if (!hasFeature(cluster?.status, 'restorePoints')) return { recheckMs: upgradeMs };
   const { items } = await clusterApi.list(restorePoints, { fieldSelector: `spec.schedule=${name}` }, signal);
   // Delete revoked RestorePoints first, so that this works even if the destination cannot be reached.
   const granted = await retain(deps, items, (one) => isRestorePointGranted(schedule, one), signal);

@@ -70,7 +70,7 @@ async function fill(
       const news = JSON.parse(text) as DiskFillProgress; // the format of the member's progress lines
       if ('isShared' in news) return news.isShared;
       if ('error' in news) throw new Error(sanitizeAndTruncateLine(news.error, 1_000));
-      line.show(`${what}: ${news.progress}`);
+      line.show(`${what}: ${news.progress}`, news.bytes);
     }
     throw new Error('its member closed the connection');
   } catch (cause) {

@@ -5,7 +5,7 @@ import { instances, networks, profiles } from '../../api/generated/resources.ts'
 import { describeError } from '../../base/describe-error.ts';
 import type { LxdNetwork, LxdConfigMap } from '../../lxd/lxd-objects.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { waitUntil, waitUntilReady } from '../shared/wait-until-ready.ts';
+import { waitWithProgress, waitUntilReady } from '../shared/wait-until-ready.ts';
 import { formatSourceDiskName } from './choose-groups.ts';
 import { configBeforeAdoption, buildReversibleConfigChange, readSavedSourceConfig } from './kept-config.ts';
 import { sourceLabel } from './marks.ts';
@@ -233,7 +233,7 @@ async function waitUntilGone(adoption: Adoption, network: Network): Promise<void
   const { name, deletionTimestamp } = network.metadata;
   if (deletionTimestamp === undefined)
     throw new UsageError(`a profile still uses network ${name}; change it, and run this command again`);
-  await waitUntil(
+  await waitWithProgress(
     adoption,
     networks,
     network,

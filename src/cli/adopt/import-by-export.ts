@@ -11,7 +11,7 @@ import { openSpool } from '../import/scratch-file.ts';
 import { waitForSnapshot } from '../instance/shared/snapshot-access.ts';
 import { toExportClient } from '../shared/export-routes.ts';
 import { waitWithTimeout } from '../shared/wait-with-timeout.ts';
-import { waitUntil } from '../shared/wait-until-ready.ts';
+import { waitWithProgress } from '../shared/wait-until-ready.ts';
 import { formatSourceDiskName } from './choose-groups.ts';
 import { download } from './download.ts';
 import { findAdoptedObject, resourceOf } from './new-side.ts';
@@ -45,7 +45,12 @@ export async function importDiskByExport(adoption: Adoption, disk: Disk): Promis
     clusterApi.mergePatch(resourceOf(disk), disk.object.metadata, { spec: { restore } }, {}, signal);
   const asked = await patch({ snapshot: named.name });
   await waitWithTimeout(adoption, 'copy', `the disk of ${asked.metadata.name}`, (bounded) =>
-    waitUntil(bounded, resourceOf(disk), asked, ({ status }) => status?.restored?.snapshot === named.name),
+    waitWithProgress(
+      bounded,
+      resourceOf(disk),
+      asked,
+      ({ status }) => status?.restored?.snapshot === named.name,
+    ),
   );
   await patch(null);
   await clusterApi.delete(snapshots, named, {}, signal);

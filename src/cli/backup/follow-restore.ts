@@ -88,7 +88,7 @@ export async function followRestore(
     }
     if (isRestoreFinished(seen)) return seen;
     const { message = '' } = findCondition(seen.status, readyCondition) ?? {};
-    if (seen.status?.reading !== undefined) progress.show(message);
+    if (seen.status?.reading !== undefined) progress.show(message, seen.status.byteProgress);
     if (spec.of && /^(?:overwriting|stopping|undoing|unpacking)/.test(message)) print(message);
     send(seen.status?.upload?.uid, seen.status?.upload?.image);
     return undefined;
@@ -105,7 +105,7 @@ async function uploadItem(
   console.error(`${nameSubject(item)}: sending ${humanizeBytes(item.sizeBytes)}`);
   using line = openQuietProgress();
   const amount = { verb: 'sent', totalBytes: item.sizeBytes };
-  const show = (progress: string): void => line.show(`${nameSubject(item)}: ${progress}`);
+  const show: typeof line.show = (progress, bytes) => line.show(`${nameSubject(item)}: ${progress}`, bytes);
   await retryDuringElection(() =>
     uploadDisk(
       { endpoint, signal },

@@ -21,7 +21,7 @@ import {
   readContents,
 } from '../../restore/sources/read-contents.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
-import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
+import { waitForBaseLevel } from '../cluster/shared/wait-for-base-level.ts';
 import { instanceCommandMs, waitForInstance } from '../instance/shared/wait-for-instance.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { listInstancesOrVolumes } from '../shared/list-instances-or-volumes.ts';
@@ -80,7 +80,7 @@ export async function restoreIntoCluster(
   flags: RestoreIntoFlags,
 ): Promise<void> {
   const { clusterApi, signal } = connection;
-  await requireFeatureLevel(connection, 'backupRestores', 'backup restore');
+  await waitForBaseLevel(connection);
   const locate = await createLocator(connection, wanted, flags);
   const backup = await openNewestWith(place, wanted, locate, flags, signal);
   const of = locate(backup.index);

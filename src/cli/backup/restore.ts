@@ -9,7 +9,7 @@ import { listAll } from '../../restore/client.ts';
 import { addressItems } from '../../restore/plan/match-backup-items.ts';
 import { describeDiskOfLostMember } from '../../restore/plan/plan-refill.ts';
 import type { InstanceOrVolume } from '../../restore/plan/restore-plan.ts';
-import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
+import { waitForBaseLevel } from '../cluster/shared/wait-for-base-level.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { followRestore, requestRestore } from './follow-restore.ts';
 import { restoreIntoCluster, selectObjectToRestore, type RestoreIntoFlags } from './restore-into-cluster.ts';
@@ -52,7 +52,7 @@ async function restoreDisks(
   const { clusterApi, signal } = connection;
   const replace = Object.fromEntries(flags.replace.map(parseReplacement));
   const backup = await openBackup(place, flags, { environment: process.env, report: console.error }, signal);
-  const cluster = await requireFeatureLevel(connection, 'backupRestores', 'backup restore');
+  const cluster = await waitForBaseLevel(connection);
   if (cluster.status?.id !== backup.label.clusterId)
     throw new UsageError(
       `${backup.label.id} is a backup of another cluster; restore it with "musterd cluster restore ${place}" on a host that is not a member`,

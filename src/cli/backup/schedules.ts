@@ -189,7 +189,8 @@ export async function runSchedule(
     if (request === spec.run && running === undefined && lastRun !== undefined) return lastRun;
     await requireOnline(spec.member);
     const queued = request === spec.run ? '' : 'queued behind ';
-    if (running !== undefined) line.show(`${queued}${running.id}: ${running.message ?? ''}`);
+    if (running !== undefined)
+      line.show(`${queued}${running.id}: ${running.message ?? ''}`, running.byteProgress);
     else if (performance.now() - startMs > queuedAfterMs)
       line.show('queued behind the backups of other schedules');
     return undefined;

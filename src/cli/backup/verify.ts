@@ -38,7 +38,10 @@ export async function verifyBackup(place: string, choice: BackupChoice): Promise
   const intact = listRepositories(label).filter((name) => !damages.has(name));
   const doubtful = files.filter(({ restic }) => !intact.includes(restic?.repository ?? ''));
   for (const [at, file] of doubtful.entries()) {
-    line.show(`${Math.floor((100 * at) / doubtful.length)} %, ${file.what}`);
+    line.show(`${Math.floor((100 * at) / doubtful.length)} %, ${file.what}`, {
+      done: at,
+      total: doubtful.length,
+    });
     await withIdleTimeout(systemClock, (moved, until) => directory.check(file, until, moved), signal).catch(
       (error: unknown) => failures.push(`${file.what}: ${describeError(error)}`),
     );

@@ -54,7 +54,10 @@ export async function withBackupDiskFiles<T>(
     const show = (readBytes: number): void => {
       moved();
       const percent = Math.min(100, Math.floor((100 * readBytes) / Math.max(1, item.sizeBytes)));
-      line.show(`${percent} % of ${humanizeBytes(item.sizeBytes)} read, ${subject}`);
+      line.show(`${percent} % of ${humanizeBytes(item.sizeBytes)} read, ${subject}`, {
+        done: readBytes,
+        total: item.sizeBytes,
+      });
     };
     const packed = openDisk(backup, item, show, until);
     const inside = async (): Promise<T> => {

@@ -3,7 +3,7 @@ import { cephClusters, cephDisks, storagePools } from '../../api/generated/resou
 import { cloudObjectNames, forceRemovalAnnotation } from '../../api/names.ts';
 import { confirm } from '../shared/ask.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
-import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
+import { waitForBaseLevel } from '../cluster/shared/wait-for-base-level.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { PlanFlags } from './apply-setup.ts';
 import { waitForCloudObjects } from './follow.ts';
@@ -47,7 +47,7 @@ async function forget(
   { ceph, cephDisks: disks }: CloudInventory,
 ): Promise<void> {
   const { clusterApi, signal } = connection;
-  await requireFeatureLevel(connection, 'backupRestores', 'cloud init --anew');
+  await waitForBaseLevel(connection);
   const { pools } = await readObjects(connection);
   const local = findByName(pools, cloudObjectNames.localPool);
   const isThere = (member: string): boolean =>

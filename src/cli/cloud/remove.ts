@@ -9,7 +9,6 @@ import { waitForCloudObjects, type AwaitedObject } from './follow.ts';
 import { readObjects, type CloudObjects } from './survey.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { getMember } from '../cluster/shared/member-access.ts';
-import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
 import { maxTimeoutMs, type GlobalFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { listDrainingDisks } from './disks.ts';
@@ -48,7 +47,6 @@ async function requestRemoval(
   const losses = isOnline || force ? [] : await findDataLostByRemoval(connection, name);
   if (losses.length > 0)
     throw new UsageError(`${name} still has ${losses.join('; ')}. Start it, or pass --force to lose them`);
-  await requireFeatureLevel(connection, 'memberRemoval', 'cloud remove');
   if (force) await confirmForcedRemoval(connection, name, flags);
   else if (
     !yes &&

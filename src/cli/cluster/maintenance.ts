@@ -152,7 +152,8 @@ async function follow(
     if (!isTrue(status, 'Online') || isTrue(status, 'Stalled'))
       throw new Error(`member ${name} is offline or blocked; the operation continues when it is back`);
     total = Math.max(total, status.evacuation?.remaining ?? 0);
-    line.show(describeProgress(status, total));
+    const done = total - (status.evacuation?.remaining ?? 0);
+    line.show(describeProgress(status, total), total > 1 ? { done, total } : undefined);
     return undefined;
   });
 }
@@ -160,7 +161,7 @@ async function follow(
 function describeProgress({ evacuation, message = '' }: MemberStatus, total: number): string {
   const { remaining = 0, instances: [first] = [] } = evacuation ?? {};
   if (first === undefined) return message;
-  // With one instance, the bar shows the copy of its disk.
+  // With one instance, its own message has the share of its disk.
   const share = total === 1 ? '' : `${Math.floor((100 * (total - remaining)) / total)} %, `;
   return `${share}${remaining} left; ${first.name}: ${first.message ?? 'starting'}`;
 }

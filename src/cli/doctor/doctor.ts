@@ -8,13 +8,14 @@ import { evaluateCluster, quorumHelp, type ClusterFacts } from './evaluate-clust
 import { evaluateHostChecks } from './evaluate-host-checks.ts';
 import { evaluateHost, evaluateDatabaseHost } from './evaluate-host.ts';
 import { evaluateSecureBoot, readSecureBootTemplate } from './evaluate-secure-boot.ts';
-import { isNoQuorum, readCluster } from './read-cluster.ts';
+import { readCluster } from './read-cluster.ts';
 import { readHost, readLocalSettings } from './read-host.ts';
 import { chooseMembers, runVmSmokeTest, vmSmokeTestTimeoutMs } from './run-vm-smoke-test.ts';
 import { NoClusterNamed } from '../shared/kubeconfig-files.ts';
 import { formatJsonOrYaml } from '../shared/output.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { deferSignals, endingSignals } from '../shared/run-operation.ts';
+import { isNoQuorum } from '../../api/cluster/no-quorum.ts';
 
 const timeoutMs = 20_000;
 

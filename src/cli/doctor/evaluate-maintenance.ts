@@ -1,4 +1,3 @@
-import { hasFeature } from '../../api/cluster/features.ts';
 import { findShutdown } from '../../api/cluster/shutdown.ts';
 import {
   describeTampering,
@@ -93,7 +92,7 @@ function evaluateDrill({ metadata: { name }, status }: BackupSchedule): readonly
  * exit code for existing scripts.
  */
 export function evaluateTrash(cluster: Cluster | undefined): readonly Finding[] {
-  if (!hasFeature(cluster?.status, 'trash') || cluster?.spec?.trash !== undefined) return [];
+  if (cluster === undefined || cluster.spec?.trash !== undefined) return [];
   const help = `kubectl patch cluster cluster --type=merge -p '{"spec":{"trash":{"retentionHours":${defaultRetentionHours}}}}'`;
   return [{ ...good('trash', 'it is off, so erased disks cannot be restored'), help }];
 }

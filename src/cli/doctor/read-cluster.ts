@@ -1,5 +1,4 @@
 import { request } from 'node:https';
-import { isApiError } from '../../api/api-error.ts';
 import { withoutPending } from '../../api/cluster/member-state.ts';
 import { suspendedByRestoreCondition } from '../../api/cluster/restored-repository.ts';
 import { isTrue } from '../../api/conditions.ts';
@@ -28,6 +27,7 @@ import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import type { ClusterFacts } from './evaluate-cluster.ts';
+import { isNoQuorum } from '../../api/cluster/no-quorum.ts';
 
 const askMs = 3_000;
 
@@ -110,10 +110,6 @@ async function isWithoutQuorum({ clusterApi, signal }: ClusterConnection): Promi
     if (isNoQuorum(error)) return true;
     throw error;
   }
-}
-
-export function isNoQuorum(error: unknown): boolean {
-  return isApiError(error, 'ServiceUnavailable') && error.message.includes('[NoQuorum]');
 }
 
 interface Clock {

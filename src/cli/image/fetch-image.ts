@@ -68,7 +68,8 @@ export async function waitForImage(connection: Connection, image: Image): Promis
       const advice = `${retry}"muster image delete ${name}" deletes it`;
       throw new Error(`${source}: ${message}; ${advice}`);
     }
-    if (reason === 'NotImported') line.show(message);
+    const bytes = seen.status?.members?.find((copy) => copy.byteProgress !== undefined)?.byteProgress;
+    if (reason === 'NotImported') line.show(message, bytes);
     return undefined;
   });
 }

@@ -4,7 +4,7 @@ import { importingMemberOf } from '../../api/image/image-source.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
-import { waitUntil } from '../shared/wait-until-ready.ts';
+import { waitWithProgress } from '../shared/wait-until-ready.ts';
 import { waitForImage } from './fetch-image.ts';
 import type { Image } from '../../api/generated/image.ts';
 
@@ -42,7 +42,7 @@ export async function sendImage(
   const query = metadataBytes === undefined ? '' : `?metadataBytes=${metadataBytes}`;
   const path = `${resourcePath(images, { name, namespace })}/content${query}`;
   try {
-    await waitUntil(connection, images, image, (seen) => importingMemberOf(seen) !== undefined);
+    await waitWithProgress(connection, images, image, (seen) => importingMemberOf(seen) !== undefined);
     (await sendStreamingRequest(endpoint, { method: 'PUT', path, body: open() }, signal)).resume();
   } catch (error) {
     // Delete the Image, because nothing else would upload the missing content.

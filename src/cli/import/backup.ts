@@ -5,6 +5,7 @@ import type { Range } from '../../base/nameless-file.ts';
 import type { Spool } from './scratch-file.ts';
 import type { ReportSkippedItem } from './tree-writer.ts';
 import type { LocalDisk } from './upload.ts';
+import type { ProgressAmount } from '../../api/formats/progress.ts';
 
 /** A backup written by another program, described in LXD's terms, which are then translated. */
 export interface Backup {
@@ -32,7 +33,7 @@ export interface DataDisk {
 export interface BackupReadContext {
   readonly spool: Spool;
   readonly leaveOut: ReportSkippedItem;
-  readonly report: (how: string) => void;
+  readonly report: (how: string, bytes?: ProgressAmount) => void;
 }
 
 /** The content of an Image. */

@@ -1,6 +1,5 @@
-import { lacksFeature } from '../../api/cluster/features.ts';
 import type { Instance } from '../../api/generated/instance.ts';
-import { instances, profiles, storageVolumes, clusters } from '../../api/generated/resources.ts';
+import { instances, profiles, storageVolumes } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { mebibyte } from '../../base/sizes.ts';
@@ -13,8 +12,6 @@ import type { DataDisk } from './backup.ts';
 import type { FindDisk } from './read-backup.ts';
 import { cleanupMs, rollBackImportedObject } from './roll-back-imported-object.ts';
 import { upload } from './upload.ts';
-import { clusterName } from '../../api/names.ts';
-import { ignoreReasons } from '../../api/api-error.ts';
 
 /** A VM has 32 positions for attached disks. */
 const maxDataDisks = 32;
@@ -38,13 +35,6 @@ export async function planDataDisks(
       `the VM has ${disks.length} further disks, and at most ${maxDataDisks} can be attached`,
     );
   const { clusterApi, namespace, signal } = connection;
-  const cluster = await clusterApi
-    .get(clusters, { name: clusterName }, signal)
-    .catch(ignoreReasons('Forbidden'));
-  if (lacksFeature(cluster?.status, 'dataDiskImports')) {
-    console.error('Left out: its further disks, until all members are upgraded');
-    return [];
-  }
   const known = await listIfAllowed(connection, profiles, namespace);
   const { devices } = expandWithExistingProfiles(instance, (name) =>
     known?.find(({ metadata }) => metadata.name === name),

@@ -5,6 +5,7 @@ import { streamProgramOutput } from './stream-program-output.ts';
 import { readRange } from '../../base/nameless-file.ts';
 import { createByteReader, type ByteReader } from '../../base/tar/byte-reader.ts';
 import { isTarHeader } from '../../base/tar/header.ts';
+import type { ProgressAmount } from '../../api/formats/progress.ts';
 
 /** A local file, decompressed. */
 export interface InputContent extends AsyncDisposable {
@@ -18,7 +19,7 @@ export interface InputSource {
   readonly file: string;
   readonly signal: AbortSignal;
   /** Receives the read progress. */
-  readonly report?: (how: string) => void;
+  readonly report?: (how: string, bytes?: ProgressAmount) => void;
 }
 
 const xz = ['xz', '-dc', '--memlimit=1GiB'];
@@ -42,17 +43,18 @@ export async function openContent({ file, signal, report }: InputSource): Promis
   const { handle, sizeBytes, start } = await openFile(file);
   const hex = start.toString('hex', 0, 8);
   const compression = isTarHeader(start) ? undefined : compressions.find(({ magic }) => magic.test(hex));
-  async function* count(chunks: AsyncIterable<Buffer>, say: (bytes: number) => string) {
+  async function* count(chunks: AsyncIterable<Buffer>, say: (bytes: number) => string, total?: number) {
     let doneBytes = 0;
     for await (const chunk of chunks) {
       signal.throwIfAborted();
-      report?.(say((doneBytes += chunk.length)));
+      doneBytes += chunk.length;
+      report?.(say(doneBytes), { done: doneBytes, total });
       yield chunk;
     }
   }
   const read = (): AsyncGenerator<Buffer> => {
     const whole = readRange(handle, { start: 0, end: sizeBytes });
-    const input = count(whole, (bytes) => `${Math.floor((100 * bytes) / sizeBytes)} %`);
+    const input = count(whole, (bytes) => `${Math.floor((100 * bytes) / sizeBytes)} %`, sizeBytes);
     if (compression === undefined) return input;
     if (compression.name !== 'squashfs') return streamProgramOutput({ ...compression, input }, signal);
     // The tool needs to seek, so it opens the file itself.

@@ -21,7 +21,11 @@ export async function readBackup(
   let disks: ReadonlyMap<string, Disk>;
   try {
     using progress = openQuietProgress();
-    disks = await backup.read({ spool, leaveOut, report: (how) => progress.show(`Reading ${file}: ${how}`) });
+    disks = await backup.read({
+      spool,
+      leaveOut,
+      report: (how, bytes) => progress.show(`Reading ${file}: ${how}`, bytes),
+    });
   } catch (cause) {
     throw new Error(`cannot import ${file}`, { cause });
   }

@@ -65,7 +65,9 @@ export async function upload(
       statuses[0] = status;
       if (status.phase === 'Running' && status.message !== undefined) progress.show(status.message);
     };
-    const content = pack(subject, disks, (percent) => progress.show(`Uploading: ${percent} %`));
+    const content = pack(subject, disks, (percent) =>
+      progress.show(`Uploading: ${percent} %`, { done: percent, total: 100 }),
+    );
     const order = { kind, name, target, isPrepared: true, isAtomic } as const;
     const path = await findSubresource(connection, { kind, name }, 'import');
     const query = { prepared: 'true', atomic: String(isAtomic), ...(target === undefined ? {} : { target }) };

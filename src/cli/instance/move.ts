@@ -160,7 +160,7 @@ async function waitForHandOver(
         `${name}: ${blocker}; it moves once that is fixed, or cancel with "muster move ${name} --cancel"`,
       );
     const progress = describeMoveProgress(instance);
-    if (progress !== undefined) line.show(`${name}: ${progress}`);
+    if (progress !== undefined) line.show(`${name}: ${progress}`, instance.status?.move?.byteProgress);
     return undefined;
   });
 }

@@ -11,7 +11,6 @@ import {
   shortNameOf,
 } from '../../api/storage/snapshot-names.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { requireFeatureLevel } from '../cluster/shared/require-feature-level.ts';
 import { findUsageHint } from '../program/lxc-words.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { runOperation } from '../shared/run-operation.ts';
@@ -77,8 +76,6 @@ export async function restoreSnapshot(
   snapshot: string,
   { withSettings, withoutVolumes }: { readonly withSettings?: boolean; readonly withoutVolumes?: boolean },
 ): Promise<void> {
-  if (withSettings === true)
-    await requireFeatureLevel(connection, 'snapshotSettings', 'restore --with-settings');
   const instance = await getInstance(connection, name);
   const found = await getSnapshot(connection, instance, snapshot);
   if (!isTrue(found.status, 'Ready')) throw new Error(`${name}/${snapshot}: ${explainSnapshot(found)}`);

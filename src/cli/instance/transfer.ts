@@ -7,7 +7,7 @@ import { noteWorkContinuesOnInterrupt } from '../shared/interrupt-note.ts';
 import { getInstance } from './shared/instance-access.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { waitUntil } from '../shared/wait-until-ready.ts';
+import { waitWithProgress } from '../shared/wait-until-ready.ts';
 import { requireLink } from '../replicator/replicators.ts';
 import { buildMemberAndPoolChanges } from './shared/build-member-and-pool-changes.ts';
 import { findNameReferences } from './shared/find-name-references.ts';
@@ -137,7 +137,7 @@ async function seeThrough(connection: ClusterConnection, created: Transfer): Pro
     'the transfer',
     `kubectl delete transfer -n ${metadata.namespace ?? ''} ${metadata.name}`,
   );
-  const { status } = await waitUntil(connection, transfers, created, (seen) =>
+  const { status } = await waitWithProgress(connection, transfers, created, (seen) =>
     ['Completed', 'Failed'].includes(seen.status?.phase ?? ''),
   );
   await clusterApi.delete(transfers, metadata, {}, signal);

@@ -16,7 +16,7 @@ import { formatObject, formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { waitUntil, waitUntilReady } from '../shared/wait-until-ready.ts';
+import { waitWithProgress, waitUntilReady } from '../shared/wait-until-ready.ts';
 import { suggestValidValues } from '../../base/suggest-valid-values.ts';
 import { readInputDocument, type InputFlags } from '../shared/forms/read-input.ts';
 import { editObject } from '../shared/forms/edit-object.ts';
@@ -209,7 +209,7 @@ export async function createForward(
   } = await readInputDocument(connection, networkForwards, { input, stored: {} });
   const spec = { ...given, network, listenAddress, ...(ports && { ports }), targets: words.map(parseTarget) };
   const created = await write(() => createObject(connection, networkForwards, name, { metadata, spec }));
-  const { status } = await waitUntil(connection, networkForwards, created, (seen) =>
+  const { status } = await waitWithProgress(connection, networkForwards, created, (seen) =>
     isTrue(seen.status, acceptedCondition),
   );
   console.error(`Forward ${name} has ${listenAddress}: ${findCondition(status, 'Ready')?.message ?? ''}`);

@@ -16,7 +16,7 @@ import { readKeyValues } from '../../lxd/arguments/key-values.ts';
 import { formatObject, formatObjects, type Column } from '../shared/output.ts';
 import type { OutputFlags, WaitFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { waitUntil } from '../shared/wait-until-ready.ts';
+import { waitWithProgress } from '../shared/wait-until-ready.ts';
 import { readInputDocument, type InputFlags } from '../shared/forms/read-input.ts';
 import { patchConfig, patchSpec, readSetting } from '../../lxd/translate-config.ts';
 import { omitUndefined, valueAt } from '../../base/json-object.ts';
@@ -170,7 +170,7 @@ export async function runReplicator(
     'the run',
     `muster replicator delete ${name} -n ${connection.namespace}`,
   );
-  const { status } = await waitUntil(
+  const { status } = await waitWithProgress(
     connection,
     replicators,
     asked,

@@ -1,9 +1,12 @@
+import type { ProgressAmount } from '../../api/formats/progress.ts';
 import { sanitizeLine } from '../../base/sanitize-line.ts';
 
 /** Shows progress: as one redrawn line on a terminal, and otherwise as one line per change. */
 export interface ProgressLine extends Disposable {
-  /** A percentage in the message, such as "40 %", is also drawn as a bar. */
-  show(message: string): void;
+  /** A terminal also gets `amount` as a bar. A log gets such messages at intervals, because they change all the time. */
+  show(message: string, amount?: ProgressAmount): void;
+  /** Like `show`, but a log gets a message without an amount only if it has stood for a while, or after a long silence. */
+  showIfLasting(message: string, stoodMs: number, amount?: ProgressAmount): void;
   /** Clears the line for other output. */
   clear(): void;
 }
@@ -17,28 +20,41 @@ interface Output {
 /** Work that finishes within this time prints no progress. */
 const quietMs = 3_000;
 const quietLogMs = 10_000;
+/** A log gets no more lines within `quietLogMs`, because a message may also count something in words alone. */
+const maxLogLines = 8;
 const barWidth = 20;
 const eraseLine = '\r\u001b[K';
 
 export function openProgressLine(output: Output = process.stderr): ProgressLine {
   let shown = '';
-  let shownMs = 0;
+  let wasCounted = false;
+  let shownMs = performance.now();
+  let burst = { sinceMs: shownMs, lines: 0 };
   const clear = (): void => {
     if (output.isTTY !== true || shown === '') return;
     output.write(eraseLine);
     shown = '';
   };
+  const show: ProgressLine['show'] = (text, amount) => {
+    const message = sanitizeLine(text);
+    if (message === shown) return;
+    const nowMs = performance.now();
+    if (nowMs - burst.sinceMs >= quietLogMs) burst = { sinceMs: nowMs, lines: 0 };
+    const isSameWork = amount !== undefined && wasCounted && nowMs - shownMs < quietLogMs;
+    if (output.isTTY !== true && (isSameWork || burst.lines >= maxLogLines)) return;
+    shown = message;
+    shownMs = nowMs;
+    wasCounted = amount !== undefined;
+    burst.lines += 1;
+    // A line that wraps cannot be redrawn.
+    const line = fitLine(message, amount, (output.columns || 80) - 1);
+    output.write(output.isTTY === true ? `${eraseLine}${line}` : `${message}\n`);
+  };
   return {
-    show(text) {
-      const message = sanitizeLine(text);
-      if (message === shown) return;
-      const isSameWork = mentionsByteCount(message) && mentionsByteCount(shown);
-      if (output.isTTY !== true && isSameWork && performance.now() - shownMs < quietLogMs) return;
-      shown = message;
-      shownMs = performance.now();
-      // A line that wraps cannot be redrawn.
-      const line = fitLine(message, (output.columns || 80) - 1);
-      output.write(output.isTTY === true ? `${eraseLine}${line}` : `${message}\n`);
+    show,
+    showIfLasting(message, stoodMs, amount) {
+      if (isWorthShowing(stoodMs) || amount !== undefined || performance.now() - shownMs >= quietLogMs)
+        show(message, amount);
     },
     clear,
     [Symbol.dispose]: clear,
@@ -46,16 +62,16 @@ export function openProgressLine(output: Output = process.stderr): ProgressLine 
 }
 
 /** For frequent progress updates: a log gets an occasional line, not one for each percent. */
-export function openQuietProgress(): Omit<ProgressLine, 'clear'> {
+export function openQuietProgress(): Omit<ProgressLine, 'clear' | 'showIfLasting'> {
   const line = openProgressLine();
   const startMs = performance.now();
   let shownMs = -Infinity;
   return {
-    show(message) {
+    show(message, amount) {
       const nowMs = performance.now();
       if (!isWorthShowing(nowMs - startMs) || (!process.stderr.isTTY && nowMs - shownMs < quietLogMs)) return;
       shownMs = nowMs;
-      line.show(message);
+      line.show(message, amount);
     },
     [Symbol.dispose]: () => line.clear(),
   };
@@ -66,20 +82,16 @@ export function isWorthShowing(stoodMs: number): boolean {
   return process.stderr.isTTY || stoodMs >= quietMs;
 }
 
-/** Such a message changes all the time, so a log gets it at intervals. */
-export function mentionsByteCount(message: string): boolean {
-  return /\dB of |iB of /.test(message);
-}
-
 /** The figures of a copy are at the end of its message, and matter more than the bar. */
-function fitLine(message: string, width: number): string {
-  const line = `${drawBar(message)}${message}`;
-  if (line.length <= width || !mentionsByteCount(message)) return line.slice(0, width);
+function fitLine(message: string, amount: ProgressAmount | undefined, width: number): string {
+  if (amount === undefined) return message.slice(0, width);
+  const line = `${drawBar(amount)}${message}`;
+  if (line.length <= width) return line;
   return message.length <= width ? message : `…${message.slice(1 - width)}`;
 }
 
-function drawBar(message: string): string {
-  const percent = /\b(100|\d\d?) %/.exec(message)?.[1];
-  if (percent === undefined) return '';
-  return `[${'#'.repeat(Math.floor((Number(percent) * barWidth) / 100)).padEnd(barWidth)}] `;
+function drawBar({ done, total = 0 }: ProgressAmount): string {
+  if (total <= 0) return '';
+  const share = Math.min(1, Math.max(0, done / total));
+  return `[${'#'.repeat(Math.floor(share * barWidth)).padEnd(barWidth)}] `;
 }

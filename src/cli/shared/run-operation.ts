@@ -19,7 +19,7 @@ import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { watchUntil } from '../../runtime/watch-until.ts';
 import type { WaitFlags } from '../program/flags.ts';
 import { noteOnInterrupt } from './interrupt-note.ts';
-import { isWorthShowing, openProgressLine, mentionsByteCount } from './progress-line.ts';
+import { openProgressLine } from './progress-line.ts';
 
 type Connection = Pick<ClusterConnection, 'clusterApi' | 'signal'>;
 
@@ -79,13 +79,12 @@ export async function followOperation(
   using line = openProgressLine();
   let last = { progress: '', sinceMs: performance.now() };
   const evaluate = (operation: Operation): Operation | undefined => {
-    const { progress = '', applied } = operation.status ?? {};
+    const { progress = '', applied, byteProgress } = operation.status ?? {};
     if (hasFinished(operation) || (wait === false && applied === true)) return operation;
     if (progress !== last.progress) last = { progress, sinceMs: performance.now() };
     const stoodMs = performance.now() - last.sinceMs;
     if (isStuck(operation, stoodMs)) throw new Error(`${of.name}: ${progress}; ${describeRest(operation)}`);
-    if (progress !== '' && (isWorthShowing(stoodMs) || mentionsByteCount(progress)))
-      line.show(`${of.name}: ${progress}`);
+    if (progress !== '') line.showIfLasting(`${of.name}: ${progress}`, stoodMs, byteProgress);
     return undefined;
   };
   const follow = isLocal ? advanceLocally : watchOperation;

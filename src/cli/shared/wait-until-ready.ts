@@ -1,8 +1,9 @@
 import { findCondition, isTrue, type ObjectWithConditions } from '../../api/conditions.ts';
 import type { Resource } from '../../api/resource.ts';
-import { watchUntil } from '../../runtime/watch-until.ts';
 import type { ClusterConnection } from './cluster-connection.ts';
 import { isWorthShowing, openProgressLine } from './progress-line.ts';
+import { findByteProgress } from '../../api/byte-progress.ts';
+import { waitUntil } from '../../runtime/wait-for.ts';
 
 /**
  * Progress is printed only after this delay. Most objects are ready by then, and their intermediate states are not
@@ -17,7 +18,12 @@ export function waitUntilReady<T extends ObjectWithConditions>(
   object: T,
   isDone: (seen: T) => boolean = () => true,
 ): Promise<T> {
-  return waitUntil(connection, resource, object, (seen) => isTrue(seen.status, 'Ready') && isDone(seen));
+  return waitWithProgress(
+    connection,
+    resource,
+    object,
+    (seen) => isTrue(seen.status, 'Ready') && isDone(seen),
+  );
 }
 
 /** Like `waitUntilReady`, for a new object, which is kept on failure. `wayOut` is the command that deletes it. */
@@ -27,7 +33,7 @@ export async function waitUntilCreated<T extends ObjectWithConditions>(
   created: T,
   wayOut: string,
 ): Promise<T> {
-  const seen = await waitUntil(
+  const seen = await waitWithProgress(
     connection,
     resource,
     created,
@@ -40,28 +46,33 @@ export async function waitUntilCreated<T extends ObjectWithConditions>(
 }
 
 /** Waits until `isDone`, whether or not the object is ready. */
-export async function waitUntil<T extends ObjectWithConditions>(
+export async function waitWithProgress<T extends ObjectWithConditions>(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   resource: Resource<T>,
-  { metadata, status: before }: T,
+  object: T,
   isDone: (seen: T) => boolean,
   isHopeless: (seen: T) => boolean = isStalled,
 ): Promise<T> {
-  const what = `${resource.kind} ${metadata.name}`;
+  const what = `${resource.kind} ${object.metadata.name}`;
   using line = openProgressLine();
   const startMs = performance.now();
-  return await watchUntil(connection, resource, metadata, (seen) => {
-    if (seen === undefined || seen.metadata.uid !== metadata.uid)
-      throw new Error(`${what} was deleted while this command waited for it`);
-    if (isDone(seen)) return seen;
+  const check = (seen: T): string | true => {
+    if (isDone(seen)) return true;
     if (isHopeless(seen)) throw new Error(`${what}: ${explainUnready(seen)}`);
     const { status, message = '' } = findCondition(seen.status, 'Ready') ?? {};
-    // Delay a message that the object already had before the request, because users would mistake it for the result.
-    const isNews = message !== findCondition(before, 'Ready')?.message;
-    const waitedMs = performance.now() - startMs;
-    if (status === 'False' && message !== '' && ((isNews && waitedMs >= quietMs) || isWorthShowing(waitedMs)))
-      line.show(`${what}: ${message}`);
-    return undefined;
+    return status === 'False' ? message : '';
+  };
+  return await waitUntil(connection, resource, object, check, {
+    rereads: true,
+    stallMs: Infinity,
+    explainDeletion: () => new Error(`${what} was deleted while this command waited for it`),
+    onWaiting(message, _stoodMs, seen) {
+      // Delay a message that the object already had before the request, because users would mistake it for the result.
+      const isNews = message !== findCondition(object.status, 'Ready')?.message;
+      const waitedMs = performance.now() - startMs;
+      if (message !== '' && ((isNews && waitedMs >= quietMs) || isWorthShowing(waitedMs)))
+        line.show(`${what}: ${message}`, findByteProgress(seen));
+    },
   });
 }
 

@@ -8,7 +8,7 @@ import { runTransfer, hasLinkPrefix, transferVolume, type TransferFlags } from '
 import { UsageError } from '../../base/usage-error.ts';
 import { noteOnInterrupt } from '../shared/interrupt-note.ts';
 import { getVolume, requireVolumeDisk, requirePoolAndMember } from './volume-access.ts';
-import { waitUntil } from '../shared/wait-until-ready.ts';
+import { waitWithProgress } from '../shared/wait-until-ready.ts';
 
 /**
  * `source` and `target` are `POOL/VOLUME`. A move to another member only changes `spec.member`, whereas a new name or
@@ -62,8 +62,8 @@ async function moveToMember(
   if (from === member) throw new UsageError(`volume ${name} is already on member ${member}`);
   const request = (to: string | undefined) =>
     clusterApi.mergePatch(storageVolumes, volume.metadata, { spec: { member: to ?? null } }, {}, signal);
-  const waitFor = (changed: StorageVolume, isDone: (seen: StorageVolume) => boolean) =>
-    waitUntil(
+  const follow = (changed: StorageVolume, isDone: (seen: StorageVolume) => boolean) =>
+    waitWithProgress(
       connection,
       storageVolumes,
       changed,
@@ -72,19 +72,19 @@ async function moveToMember(
     );
   // `spec.member` already names the target, but the volume has followed an instance elsewhere. Clear the field first, because
   // only a change of it moves the volume back.
-  if (volume.spec.member === member) await waitFor(await request(undefined), () => true);
+  if (volume.spec.member === member) await follow(await request(undefined), () => true);
   using _ = noteOnInterrupt(
     `the move of volume ${name} continues in the cluster; to cancel it, set its spec.member back to ${from ?? 'empty'}`,
   );
   const isRefused = (seen: StorageVolume): boolean => findPlaced(seen)?.reason === cannotMoveReason;
-  const seen = await waitFor(await request(member), (one) => isRefused(one) || one.status?.member === member);
+  const seen = await follow(await request(member), (one) => isRefused(one) || one.status?.member === member);
   if (isRefused(seen)) {
     await request(volume.spec.member === undefined ? undefined : from);
     throw new Error(
       `volume ${name} ${findPlaced(seen)?.message.replace(/; set spec\.member .*$/, '') ?? ''}`,
     );
   }
-  await waitUntil(connection, storageVolumes, seen, (one) => isTrue(one.status, 'Ready'));
+  await waitWithProgress(connection, storageVolumes, seen, (one) => isTrue(one.status, 'Ready'));
   console.error(`volume ${name} is on member ${member}`);
 }
 

@@ -1,7 +1,6 @@
 import { isApiError } from '../../api/api-error.ts';
 import { buildCapture, buildGroupCapture, nameCapture } from '../../api/capture/build-capture.ts';
 import { evaluateCapture } from '../../api/capture/evaluate-capture.ts';
-import { lacksFeature } from '../../api/cluster/features.ts';
 import { findShutdown } from '../../api/cluster/shutdown.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { reportCondition } from '../../api/report-condition.ts';
@@ -185,7 +184,5 @@ function buildSnapshots({ informers }: ClusterView, instance: Instance, nowMs: n
   const { newest = 0 } = informers.members.get(instance.status?.member ?? '')?.status?.featureLevels ?? {};
   // A member of release 0.4.0 runs the backup commands for every group.
   const wouldRunHooks = (backup?.before ?? backup?.after) !== undefined && newest < 6;
-  return wouldRunHooks || lacksFeature(informers.clusters.get(clusterName)?.status, 'snapshotGroups')
-    ? disks.map((of) => buildCapture(request, of))
-    : buildGroupCapture(request, disks);
+  return wouldRunHooks ? disks.map((of) => buildCapture(request, of)) : buildGroupCapture(request, disks);
 }

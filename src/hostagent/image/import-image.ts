@@ -111,7 +111,7 @@ export async function importImage(
       await notify(
         deps,
         stored,
-        { name: memberName, state: 'Fetching', message: progress },
+        { name: memberName, state: 'Fetching', message: progress, byteProgress: jobs.findBytes(key) },
         undefined,
         signal,
       );

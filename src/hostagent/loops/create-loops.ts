@@ -61,13 +61,14 @@ export function createLoops(
   const toldVolumes = new Map<string, readonly string[]>();
   const isImageKnown = (digest: string): boolean =>
     informers.images.list().some(({ status }) => status?.digest === digest);
+  const reportsBytes = (): boolean => hasFeature(informers.clusters.get(clusterName)?.status, 'byteProgress');
   const disks = createInstanceDisks({
+    reportsBytes,
     bases: createStandbyBases(standbyRecords),
     isImageKnown,
     isOrphan: (pool, volume) => toldVolumes.get(pool)?.includes(volume) === true,
     isLockStale: createStaleLockCheck(given),
     isInTrash: (volume, pool): boolean => trash.has(volume, pool),
-    allowsRawDisks: () => hasFeature(informers.clusters.get(clusterName)?.status, 'rawDisks'),
     reclaim: (...need): Promise<boolean> => ofTrash.space.reclaim(...need),
     readSpace: (path) => readSpaceOf(host.commands, given.clock, path),
     drivers: host.storage,

@@ -84,10 +84,10 @@ export async function reconcileIncomingMove(
   }
   const { phase } = move;
   const pass = describePass(deps, stored, move);
-  const { kind, message } = await arrivals.ensure(keyOf(stored), pass);
+  const { kind, message, byteProgress } = await arrivals.ensure(keyOf(stored), pass);
   const failure = `member ${memberName}: ${message ?? ''}`;
   const next = {
-    working: () => enterPhase('target', move, phase, message),
+    working: () => ({ ...enterPhase('target', move, phase, message), byteProgress }),
     done: () => enterPhase('target', move, pass.isLast ? 'Copied' : 'Stopping'),
     failed: () => enterPhase('target', move, 'Failed', failure),
   };

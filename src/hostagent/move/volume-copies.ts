@@ -169,7 +169,7 @@ export class VolumeCopies {
       pool,
       { ...reception, keepsBase, ...volumeShapeOf(volume.spec) },
       signal,
-      (progress) => report(`volume ${volume.metadata.name}, ${progress}`),
+      (progress, bytes) => report(`volume ${volume.metadata.name}, ${progress}`, bytes),
     );
     if (!isLast) return;
     const sizeBytes = size === undefined ? undefined : parseBytes(size);

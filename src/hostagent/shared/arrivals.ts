@@ -10,6 +10,7 @@ import {
   queuedAfterMs,
   queuedMessage,
 } from './jobs.ts';
+import type { ProgressAmount } from '../../api/formats/progress.ts';
 
 export interface CopyPass {
   /** Identifies one pass of the disk copy. A request with another ID replaces the running pass. */
@@ -29,6 +30,7 @@ export interface CopyPass {
 export interface CopyState {
   readonly kind: 'done' | 'failed' | 'working';
   readonly message?: string | undefined;
+  readonly byteProgress?: ProgressAmount | undefined;
 }
 
 const retryMs = 2_000;
@@ -43,13 +45,16 @@ export class IncomingMoveJobs {
   readonly #clock: Clock;
   readonly #passes = new Map<string, { readonly pass: CopyPass; state: CopyState }>();
   readonly #jobs: Jobs;
+  readonly #reportsBytes: () => boolean;
   readonly #first = new FairQueue({ workers: 8, spareWorkers: 8 });
   /** Final passes have a separate limit, so that a stopped instance never waits behind running ones. */
   readonly #last = new FairQueue({ workers: 16, spareWorkers: 16 });
   /** Live moves have a separate limit, because a guest can make its live move last for hours. */
   readonly #live = new FairQueue({ workers: 16, spareWorkers: 16 });
 
-  constructor(clock: Clock, signal: AbortSignal) {
+  /** `reportsBytes` is false while the cluster has members that would leave `byteProgress` in a status. */
+  constructor(clock: Clock, signal: AbortSignal, reportsBytes: () => boolean = () => true) {
+    this.#reportsBytes = reportsBytes;
     this.#clock = clock;
     this.#jobs = createJobs({ maxAtOnce: Infinity, signal });
   }
@@ -61,8 +66,12 @@ export class IncomingMoveJobs {
     await this.pause(key);
     const begun: { readonly pass: CopyPass; state: CopyState } = { pass, state: { kind: 'working' } };
     this.#passes.set(key, begun);
-    const report: ReportProgress = (message) => {
-      begun.state = { kind: 'working', message };
+    const report: ReportProgress = (message, bytes) => {
+      begun.state = {
+        kind: 'working',
+        message,
+        ...(bytes && this.#reportsBytes() && { byteProgress: bytes }),
+      };
     };
     this.#jobs.ensure({ on: key, doing: 'copying', wake: pass.wake }, async (_report, signal) => {
       begun.state = await this.#persist(pass, report, signal);

@@ -1,9 +1,10 @@
 import { parseKey } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { FairQueue } from '../../base/fair-queue.ts';
+import type { ProgressAmount } from '../../api/formats/progress.ts';
 
-/** Reports a job's progress as a short, human-readable text. */
-export type ReportProgress = (progress: string) => void;
+/** Reports a job's progress as a short, human-readable text, and a copy's also as numbers. */
+export type ReportProgress = (progress: string, bytes?: ProgressAmount) => void;
 
 export interface JobRequest {
   /** The subject of the job, such as a volume. Each subject runs one job at a time. */
@@ -32,6 +33,8 @@ export interface Jobs {
   ensure(request: JobRequest, work: JobFunction): string;
   /** Returns the job's progress, or undefined if it is not running. Throws like `ensure`. */
   find(request: Pick<JobRequest, 'doing' | 'on'>): string | undefined;
+  /** Returns the numbers of the last progress of the subject's job. */
+  findBytes(on: string): ProgressAmount | undefined;
   /** Whether the subject has a job. */
   isBusy(on: string): boolean;
   /** Cancels the subject's job, and waits until it has ended. */
@@ -69,6 +72,7 @@ interface Job {
   readonly wakers: Map<string, () => void>;
   readonly controller: AbortController;
   progress: string;
+  bytes?: ProgressAmount | undefined;
   ended: Promise<void>;
   readonly failedBefore: number;
   failure?: { readonly error: unknown; retryAtMs?: number };
@@ -117,7 +121,8 @@ export function createJobs(options: JobsOptions): Jobs {
       );
       using _turn = await waitForTurn(request, signal).finally(cancelNotice);
       job.progress = job.doing;
-      await work((progress) => {
+      await work((progress, bytes) => {
+        job.bytes = bytes;
         job.progress = `${job.doing}: ${progress}`;
       }, signal);
       jobs.delete(on);
@@ -162,6 +167,7 @@ export function createJobs(options: JobsOptions): Jobs {
 
   return {
     find,
+    findBytes: (on) => (jobs.get(on)?.failure === undefined ? jobs.get(on)?.bytes : undefined),
     isBusy: (on) => jobs.has(on) && jobs.get(on)?.failure === undefined,
 
     ensure(request, work) {

@@ -156,7 +156,7 @@ async function followCreation(call: Call, created: Instance): Promise<void> {
       await clusterApi
         .delete(instances, left.metadata, { uid, resourceVersion }, lasting)
         .catch(ignoreReasons('Forbidden', 'Conflict'));
-      await waitFor(call, instances, left, () => 'deleting', cleanUpMs).catch(() => undefined);
+      await waitFor(call, instances, left, () => 'deleting', { stallMs: cleanUpMs }).catch(() => undefined);
     }
     throw error;
   }

@@ -70,7 +70,7 @@ export function followInstance(
       ? problemTimeoutMs
       : timeoutMs;
   };
-  return waitFor(call, instances, instance, check, waitLimit);
+  return waitFor(call, instances, instance, check, { stallMs: waitLimit });
 }
 
 function isRefused(instance: Instance): boolean {
@@ -120,7 +120,7 @@ export async function followOperation(
   };
   const last = isLocal
     ? await advanceLocally(call, created, (current) => (check(current) === true ? current : undefined))
-    : await waitUntil(call, operations, created, check, timeoutMs);
+    : await waitUntil(call, operations, created, check, { stallMs: timeoutMs });
   const { phase, message } = last.status?.outcome ?? {};
   if (hasFinished(last) && phase !== 'Succeeded') throw new Error(message);
 }

@@ -139,7 +139,7 @@ async function moveProfile(call: Call): Promise<Reply> {
   )
     throw new LxdError(400, 'A profile that instances of other projects use cannot be renamed');
   await renameProfile({ ...call, signal: call.lasting }, profile, name);
-  await waitFor(call, profiles, profile, () => 'deleting the former name', deletionMs);
+  await waitFor(call, profiles, profile, () => 'deleting the former name', { stallMs: deletionMs });
   return createdResponse(pathOf(['profiles', name]));
 }
 

@@ -19,7 +19,7 @@ import { changeObject, checkName, listObjects, requireFreeName } from '../object
 import { LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
 import {
   createObject,
-  waitUntilReady,
+  waitUntilApplied,
   deleteAfterFailure,
   deleteObject,
   requireGone,
@@ -101,11 +101,13 @@ export async function followSnapshot(call: Call, created: Snapshot): Promise<voi
       throw new Error(tornCaptureMessage);
     return isTrue(status, 'Ready') || message;
   };
-  await waitUntil(call, snapshots, created, check, diskTimeoutMs).catch(async (error: unknown) => {
-    // Delete the Snapshot, which would otherwise be taken at some later time.
-    await deleteAfterFailure(call, snapshots, created);
-    throw error;
-  });
+  await waitUntil(call, snapshots, created, check, { stallMs: diskTimeoutMs }).catch(
+    async (error: unknown) => {
+      // Delete the Snapshot, which would otherwise be taken at some later time.
+      await deleteAfterFailure(call, snapshots, created);
+      throw error;
+    },
+  );
 }
 
 /** In LXD `snapshots.expiry` also applies to a snapshot that is taken by hand. */
@@ -161,7 +163,7 @@ export async function renameSnapshot(
     resources,
     // Avoids `followSnapshot`, which would delete the renamed snapshot after a failure.
     async run(lasting) {
-      await waitUntilReady(lasting, snapshots, renamed);
+      await waitUntilApplied(lasting, snapshots, renamed);
     },
   });
 }

@@ -24,7 +24,7 @@ import {
   buildObject,
   changeOrRevert,
   removeAndWait,
-  waitUntilReady,
+  waitUntilApplied,
   copyAsNewObject,
   requireUnused,
 } from './writes.ts';
@@ -108,7 +108,7 @@ async function settle(call: Call, network: Network, before?: Network): Promise<v
       if (finalReasons.includes(reason)) throw new LxdError(400, `Network ${name} is refused: ${message}`);
       return true;
     });
-    await waitUntilReady(call, networks, judged);
+    await waitUntilApplied(call, networks, judged);
   } catch (error) {
     const kept = before && isTrue(before.status, 'Ready') ? listNetworkGrants(before) : [];
     if (isGranted) await grantDnsmasq(call, name, kept);

@@ -7,7 +7,7 @@ import { changeObject, checkName, findObject, getObject, requireFreeName } from 
 import { listUsablePools } from '../own-projects.ts';
 import { createdResponse, LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
 import { replyWithEtag, buildPutAndPatchRoutes } from './requests.ts';
-import { buildObject, removeAndWait, waitUntilReady, requireUnused } from './writes.ts';
+import { buildObject, removeAndWait, waitUntilApplied, requireUnused } from './writes.ts';
 import {
   changePending,
   clearPending,
@@ -41,7 +41,7 @@ export const poolRoutes: RouteGroup = {
         const { member } = toLxdPoolOrNetworkFields(call, stored.status?.members);
         return writePoolConfig(stored, body.text('description'), body.values('config') ?? {}, member);
       });
-      await waitUntilReady(call, storagePools, changed);
+      await waitUntilApplied(call, storagePools, changed);
     }),
     { method: 'DELETE', path, handle: deletePool },
     {
@@ -122,7 +122,7 @@ async function createPool(call: Call): Promise<Reply> {
   if (call.target === undefined) {
     await completePending(call, pools, definition, async (shared, configs) => {
       const pool = await call.clusterApi.create(storagePools, buildPool(blank, shared, configs), call.signal);
-      await waitUntilReady(call, storagePools, pool).catch(async (error: unknown) => {
+      await waitUntilApplied(call, storagePools, pool).catch(async (error: unknown) => {
         // Delete the pool only if it has stalled, not if a member is still creating it or the client has disconnected.
         if (isTrue((await findObject(call, storagePools, name))?.status, 'Stalled'))
           await removeAndWait({ ...call, signal: call.lasting }, storagePools, pool);

@@ -79,7 +79,7 @@ export async function requireUnused<T extends ObjectWithConditions>(
 }
 
 /** Waits until the current spec is in effect, and fails if the object stalls. */
-export function waitUntilReady<T extends ObjectWithConditions>(
+export function waitUntilApplied<T extends ObjectWithConditions>(
   call: Call,
   resource: Resource<T>,
   object: T,
@@ -96,7 +96,7 @@ export function waitUntilReady<T extends ObjectWithConditions>(
       if (isTrue(status, 'Stalled')) throw new LxdError(500, text);
       return ready.status === 'True' || text;
     },
-    timeoutMs,
+    { stallMs: timeoutMs },
   );
 }
 

@@ -1,4 +1,4 @@
-import { lastAutomaticLevel } from '../../api/cluster/feature-level.ts';
+import { baseLevel } from '../../api/cluster/feature-level.ts';
 import { listJoinedMembers } from '../../api/cluster/member-state.ts';
 import { listFeaturesBetween } from '../../api/cluster/features.ts';
 import { evaluateUpgradeHold, newestLevelOf } from '../../api/cluster/upgrade-hold.ts';
@@ -60,7 +60,7 @@ function findAllowedLevel(cluster: Cluster, members: readonly Member[], deps: Fe
     (member) => isOnline(member) || !withoutMembers.includes(member.metadata.name),
   );
   const requested = awaited.every(isPresent) ? Math.min(level, findCommonLevel(awaited)) : 0;
-  return Math.max(requested, Math.min(common, lastAutomaticLevel));
+  return Math.max(requested, baseLevel);
 }
 
 function findCommonLevel(members: readonly Member[]): number {

@@ -4,11 +4,8 @@ import type { NetworkForwardStatus } from '../../api/generated/network-forward.t
 export interface DrainingDeps {
   /** Lists the instances in the forward's namespace. */
   readonly listInstances: () => readonly Instance[];
-  /**
-   * Lists the online members that have the forward's network. Undefined while some member runs a release that cannot
-   * acknowledge a change of the targets.
-   */
-  readonly listForwardingMembers: () => readonly string[] | undefined;
+  /** Lists the online members that have the forward's network. */
+  readonly listForwardingMembers: () => readonly string[];
 }
 
 type Draining = Pick<NetworkForwardStatus, 'acknowledged' | 'draining' | 'members' | 'revision'>;
@@ -33,8 +30,8 @@ export function planDraining(
   const revision = (status.revision ?? 0) + 1;
   const removed = before.filter(isDraining).map(({ instance, address }) => ({ instance, address, revision }));
   const draining = [...(status.draining ?? []).filter(isDraining), ...removed].slice(-maxDraining);
-  const members = draining.length === 0 ? undefined : listForwardingMembers()?.toSorted();
-  if (members === undefined) return { draining: undefined, members, acknowledged: undefined };
+  if (draining.length === 0) return { draining: undefined, members: undefined, acknowledged: undefined };
+  const members = listForwardingMembers().toSorted();
   return { draining, members, ...(removed.length > 0 && { revision }) };
 }
 

@@ -1,4 +1,3 @@
-import { lacksFeature, describeMissingFeature } from '../../api/cluster/features.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
@@ -14,8 +13,6 @@ import { reassignVolumeToMember, type FollowMovedInstanceDeps } from './followin
 
 export interface MovingDeps extends Pick<FollowMovedInstanceDeps, 'listInstances' | 'nowMs'> {
   readonly getMember: (name: string) => Member | undefined;
-  /** The cluster's feature level. A newly created cluster has none yet. */
-  readonly featureLevel: number | undefined;
   readonly pool: StoragePool | undefined;
   /** Set if all members share the pool. */
   readonly sharedPool: StoragePool | undefined;
@@ -80,7 +77,6 @@ function findObstacle(
   if (isDeleting(metadata)) return 'it is being deleted';
   if (spec.hold !== undefined) return 'a transfer has it on hold';
   if (status.path === undefined) return 'it has not been created yet';
-  if (lacksFeature(deps, 'volumeMoves')) return `that ${describeMissingFeature(deps, 'volumeMoves')}`;
   const source = deps.getMember(from);
   if (source === undefined || isMemberOffline(source)) return `member ${from} is offline`;
   return findTargetObstacle(to, spec.pool, deps);

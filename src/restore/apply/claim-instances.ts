@@ -16,7 +16,7 @@ import { heldStoppedReason } from '../../api/link/replica.ts';
 import { isRenamedFrom } from '../../api/placement/is-renamed-from.ts';
 import { systemClock } from '../../base/clock.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
-import { poll, waitUntil } from '../client.ts';
+import { poll, waitUnlessFailing } from '../client.ts';
 import {
   listExistingObjects,
   listCreatedOrClaimedObjects,
@@ -57,7 +57,7 @@ export async function claimInstance(job: RestoreJob, instance: Instance): Promis
     };
     const free = isFree(current)
       ? current
-      : await job.whileIdle(() => waitUntil(own, instances, instance, isFree));
+      : await job.whileIdle(() => waitUnlessFailing(own, instances, instance, isFree));
     if (isClaimedBy(job, free)) return;
     const nowMs = systemClock.now();
     const claim: DisruptionClaim = {
@@ -78,7 +78,7 @@ export async function claimInstance(job: RestoreJob, instance: Instance): Promis
 }
 
 /**
- * Stops the instance, and returns the stopped object. Below feature level 5 there are no claims, so the instance is
+ * Stops the instance, and returns the stopped object. An instance that the restore has not claimed is
  * stopped through its spec, which another client can revert.
  */
 export async function keepStopped(job: RestoreJob, instance: Instance): Promise<Instance> {
@@ -100,10 +100,10 @@ export async function keepStopped(job: RestoreJob, instance: Instance): Promise<
   // Keep this restore's worker slot during an ordinary shutdown, because queueing for a new one would prolong the downtime.
   const endMs = systemClock.monotonicMs() + usualShutdownMs;
   const isOver = (seen: Instance): boolean => hasStopped(seen) || systemClock.monotonicMs() > endMs;
-  const seen = await waitUntil(own, instances, instance, isOver);
+  const seen = await waitUnlessFailing(own, instances, instance, isOver);
   return hasStopped(seen)
     ? seen
-    : job.whileIdle(() => waitUntil(own, instances, instance, hasStopped, timeoutMs));
+    : job.whileIdle(() => waitUnlessFailing(own, instances, instance, hasStopped, timeoutMs));
 }
 
 /** Throws unless the instance cannot have run since `keepStopped` returned it as `stopped`. */

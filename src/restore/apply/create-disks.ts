@@ -8,7 +8,7 @@ import { buildTargetReference } from '../../api/operation.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import { systemClock } from '../../base/clock.ts';
-import { isReady, poll, read, waitUntil, type Client } from '../client.ts';
+import { isReady, poll, read, waitUnlessFailing, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import {
   isInstance,
@@ -93,12 +93,12 @@ async function createFromImages(
   const follow = (seen: Snapshot | InstanceOrVolume): boolean => (source.follow?.(seen), isReady(seen));
   const subject = await createFromImage(job, planned, staged.image.metadata.name);
   follow(subject);
-  const { member } = (await waitUntil(own, findResource(subject), subject, follow)).status ?? {};
+  const { member } = (await waitUnlessFailing(own, findResource(subject), subject, follow)).status ?? {};
   for (const [index, snapshot] of pending.entries()) {
     const { image = staged.image } = staged.snapshots[index] ?? {};
     // A leader of an earlier release does not send a snapshot's Image to the snapshot's member.
     await patch(own, images, image, { spec: { source: { member } } }).catch(() => undefined);
-    await waitUntil(own, snapshots, snapshot, follow);
+    await waitUnlessFailing(own, snapshots, snapshot, follow);
     await releaseImage(job, image);
   }
   // Keep the Image for an instance, which refers to it permanently, and needs its templates after a copy or a move.

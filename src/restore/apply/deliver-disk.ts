@@ -9,7 +9,7 @@ import { images, members } from '../../api/generated/resources.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { importingMemberOf } from '../../api/image/image-source.ts';
 import { systemClock } from '../../base/clock.ts';
-import { isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
+import { isReady, read, waitThroughFailures, waitUnlessFailing, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import type { InstanceOrVolume } from '../plan/restore-plan.ts';
 import { update } from '../restore-job.ts';
@@ -71,7 +71,7 @@ export async function deliverDisk(
   track: DiskProgressCallback,
 ): Promise<Image | undefined> {
   const follow = (isStaged: boolean, signal = own.signal): Promise<InstanceOrVolume> =>
-    waitUntil({ ...own, signal }, findResource(subject), subject, async ({ status }) => {
+    waitUnlessFailing({ ...own, signal }, findResource(subject), subject, async ({ status }) => {
       // An instance that its member still knows is `Prepared` even if its disk could not be created, so `Ready` has the cause.
       const isPreparing = findCondition(status, 'Prepared')?.status === 'False';
       const { reason = '', message = '' } = findCondition(status, isPreparing ? 'Prepared' : 'Ready') ?? {};
@@ -107,7 +107,7 @@ export function awaitUpload(
   name: string,
   track: DiskProgressCallback,
 ): Promise<Image> {
-  return waitFor(own, images, image, async (seen) => {
+  return waitThroughFailures(own, images, image, async (seen) => {
     if (isReady(seen)) return true;
     const member = importingMemberOf(seen) ?? '';
     // The status of a member that has died still shows it as fetching.

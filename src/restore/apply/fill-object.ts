@@ -2,7 +2,7 @@ import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { images } from '../../api/generated/resources.ts';
 import type { Resource } from '../../api/resource.ts';
-import { isReady, waitFor, waitUntil } from '../client.ts';
+import { isReady, waitThroughFailures, waitUnlessFailing } from '../client.ts';
 import type { RestoreJob } from '../restore-job.ts';
 import type { Item } from '../sources/read-contents.ts';
 import type { RestoreSource } from '../sources/source.ts';
@@ -29,14 +29,19 @@ export async function fillObject<T extends Snapshot | StorageVolume>(
     stageDisk(job, item, on, (empty) => source.fill(empty, item), staged);
   const early = source.stream === undefined ? await stage(member) : undefined;
   const created = await create(staged);
-  const placed = await waitUntil(own, resource, created, ({ status }) => status?.member !== undefined);
-  const wait = (signal: AbortSignal) => waitUntil({ ...own, signal }, resource, created, isReady);
+  const placed = await waitUnlessFailing(
+    own,
+    resource,
+    created,
+    ({ status }) => status?.member !== undefined,
+  );
+  const wait = (signal: AbortSignal) => waitUnlessFailing({ ...own, signal }, resource, created, isReady);
   if ((await source.stream?.(placed, item.uid, wait)) === true) return created;
   const image = early ?? (await stage(placed.status?.member));
   await job.report(`unpacking ${item.name}`);
-  await waitUntil(own, resource, created, async (seen) => {
+  await waitUnlessFailing(own, resource, created, async (seen) => {
     // Fail if the Image is gone, because the object would wait for hours.
-    if (!isReady(seen)) await waitFor(own, images, image, () => true);
+    if (!isReady(seen)) await waitThroughFailures(own, images, image, () => true);
     return isReady(seen);
   });
   await releaseImage(job, image);

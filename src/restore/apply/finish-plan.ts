@@ -12,7 +12,7 @@ import { buildRunPatch } from '../../api/instance/run-patch.ts';
 import { instanceSetLabel, restartedAnnotation, templateHashLabel } from '../../api/instance/set-marks.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { buildTargetReference } from '../../api/operation.ts';
-import { read, waitUntil } from '../client.ts';
+import { read, waitUnlessFailing } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import type { InstanceOrVolume, RestorePlan } from '../plan/restore-plan.ts';
 import { ignoreCancellation, patch, type RestoreJob } from '../restore-job.ts';
@@ -76,7 +76,7 @@ async function awaitServing(job: RestoreJob, plan: RestorePlan): Promise<void> {
     const instance = await read(job.own, instances, name);
     if (instance === undefined || isBack(instance)) continue;
     await job.report(`waiting until ${name} serves`);
-    await job.whileIdle(() => waitUntil(job.own, instances, instance, isBack, startupMs));
+    await job.whileIdle(() => waitUnlessFailing(job.own, instances, instance, isBack, startupMs));
   }
 }
 

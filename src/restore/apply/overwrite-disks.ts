@@ -18,7 +18,14 @@ import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import { trashGroupAnnotation } from '../../api/storage/trash.ts';
 import { isJsonObject, parseJson } from '../../base/json-object.ts';
 import { mergeDiff } from '../../runtime/commit.ts';
-import { dryRunCreate, isReady, read, waitFor, waitUntil, type Client } from '../client.ts';
+import {
+  dryRunCreate,
+  isReady,
+  read,
+  waitThroughFailures,
+  waitUnlessFailing,
+  type Client,
+} from '../client.ts';
 import { findResource } from '../kinds.ts';
 import { listInstancesToStop } from '../plan/list-instances-to-stop.ts';
 import {
@@ -193,7 +200,7 @@ export async function revertDisk(job: RestoreJob, { kind, name, former }: Entry)
   // deleted only after a revert.
   if (snapshot.status?.takenAt === undefined || snapshot.metadata.deletionTimestamp !== undefined) return;
   const isSettled = ({ status }: InstanceOrVolume): boolean => status?.operation?.diskID === undefined;
-  const settled = await waitUntil(own, findResource(subject), subject, isSettled);
+  const settled = await waitUnlessFailing(own, findResource(subject), subject, isSettled);
   if (readDiskID(settled) !== former.diskID) {
     if (isInstance(settled) && !isClaimedBy(job, settled) && shouldRun(settled))
       throw new Error(
@@ -201,7 +208,7 @@ export async function revertDisk(job: RestoreJob, { kind, name, former }: Entry)
       );
     // A pool with a fault reports the snapshot as not ready. The undo must fail then, because the snapshot is the
     // only copy of the former disk.
-    await waitUntil(own, snapshots, snapshot, isReady);
+    await waitUnlessFailing(own, snapshots, snapshot, isReady);
     await restoreSnapshot(job, own, settled, former.snapshot, { isUndo: true });
   }
   const spec = parseJson(snapshot.metadata.annotations?.[formerSpecAnnotation] ?? '');
@@ -230,7 +237,7 @@ export async function takeSnapshot(
   annotations: Record<string, string>,
   spec: Snapshot['spec'],
 ): Promise<Snapshot> {
-  return waitUntil(job.own, snapshots, await createSnapshot(job, name, annotations, spec), isReady);
+  return waitUnlessFailing(job.own, snapshots, await createSnapshot(job, name, annotations, spec), isReady);
 }
 
 export async function restoreSnapshot(
@@ -253,7 +260,7 @@ export async function restoreSnapshot(
   const metadata = { name, namespace: client.namespace, annotations };
   const wanted = { ...buildOperation(subject, { action: 'Restore', snapshot, ...options }), metadata };
   const operation = await createWithRestoreMarker(job, operations, wanted, client);
-  const { status } = await waitFor(job.own, operations, operation, isRestoreFinished);
+  const { status } = await waitThroughFailures(job.own, operations, operation, isRestoreFinished);
   await remove(job.own, operations, operation);
   if (status?.phase !== 'Succeeded')
     throw new Error(

@@ -16,7 +16,7 @@ import { FairQueue } from '../../base/fair-queue.ts';
 import { oneAtATime } from '../../base/keyed-mutex.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
-import { listAll, read, waitFor, type Client } from '../client.ts';
+import { listAll, read, waitThroughFailures, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import { isOnlineOrEvacuated, planBackupOfferToMember, selectRefillScope } from '../plan/plan-refill.ts';
 import type { InstanceOrVolume } from '../plan/restore-plan.ts';
@@ -180,7 +180,7 @@ async function refill(
   if (!isImage(subject)) return deliverDisk(own, subject, delivery, track);
   // Members store content by its digest, so the image finds its content once the temporary Image has it.
   let isStaged = false;
-  return waitFor(own, images, subject, async ({ status }) => {
+  return waitThroughFailures(own, images, subject, async ({ status }) => {
     const all = await listAll(own, members);
     if (
       status?.members?.some(({ name, state }) => state === 'Ready' && isOnlineOrEvacuated(all, name)) === true

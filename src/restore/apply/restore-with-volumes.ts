@@ -11,7 +11,7 @@ import { shouldRun } from '../../api/instance/should-run.ts';
 import { buildOperation, buildTargetReference } from '../../api/operation.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { findSource, describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
-import { isReady, read, dryRunCreate, waitUntil } from '../client.ts';
+import { isReady, read, dryRunCreate, waitUnlessFailing } from '../client.ts';
 import { findObject, findResource } from '../kinds.ts';
 import { listVolumeNames } from '../plan/adapt-spec.ts';
 import { type InstanceOrVolume, isInstance } from '../plan/restore-plan.ts';
@@ -115,7 +115,7 @@ async function requireSnapshot({ own }: RestoreJob, { subject, snapshot }: Part)
     throw new Error(
       `${describeSnapshotSource(buildTargetReference(subject))} has no snapshot ${snapshot}${isInstance(subject) ? '' : `; ${rootOnlyAdvice}`}`,
     );
-  return waitUntil(own, snapshots, found, isReady);
+  return waitUnlessFailing(own, snapshots, found, isReady);
 }
 
 async function requireNoOtherUser(job: RestoreJob, { instance, parts }: SnapshotPlan): Promise<void> {

@@ -11,7 +11,7 @@ import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
 import { systemClock, nowUpperBound } from '../../base/clock.ts';
 import { withQuery } from '../../runtime/request.ts';
 import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
-import { isReady, temporaryObjectTtlMs, waitFor, type Client } from '../client.ts';
+import { isReady, temporaryObjectTtlMs, waitThroughFailures, type Client } from '../client.ts';
 import { createWithRestoreMarker, patch, remove, type RestoreJob } from '../restore-job.ts';
 
 /** Sends the content of an Image that is awaiting its upload, or has a client send it. */
@@ -41,14 +41,14 @@ export function stageDisk(
 
 export async function supplyImage(job: RestoreJob, wanted: Image, fill: UploadImageContent): Promise<Image> {
   const image = await createWithRestoreMarker(job, images, wanted);
-  await waitFor(job.own, images, image, (seen) => {
+  await waitThroughFailures(job.own, images, image, (seen) => {
     const { reason, message = '' } = findCondition(seen.status, 'Ready') ?? {};
     if (reason === 'MemberNotFound') throw apiError('BadRequest', message);
     return reason !== undefined && importingMemberOf(seen) !== undefined;
   });
   await fill(image);
   // `Stalled` is ignored here, because the member reported the file as missing until the upload.
-  return waitFor(job.own, images, image, isReady);
+  return waitThroughFailures(job.own, images, image, isReady);
 }
 
 /**

@@ -13,7 +13,7 @@ import { findSource } from '../../api/storage/snapshot-source.ts';
 import type { StorageQuota } from '../../api/storage/trash-drops.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
 import { retryOnConflict } from '../../runtime/retry-on-conflict.ts';
-import { isReady, listAll, poll, dryRunCreate, waitUntil, read } from '../client.ts';
+import { isReady, listAll, poll, dryRunCreate, waitUnlessFailing, read } from '../client.ts';
 import { findResource, selectKind } from '../kinds.ts';
 import {
   buildSnapshot,
@@ -74,7 +74,7 @@ export async function handOverDisk(job: RestoreJob, item: TrashItem, planned: Pl
   const nextDisk = nameDiskOf(subject);
   await job.report(`renaming the disk of ${object.metadata.name}`);
   await retryOnConflict(async () => {
-    const idle = await waitUntil(
+    const idle = await waitUnlessFailing(
       own,
       trashItems,
       item,
@@ -85,7 +85,13 @@ export async function handOverDisk(job: RestoreJob, item: TrashItem, planned: Pl
       throw new Error(`another restore is taking ${item.metadata.name}`);
     await patchIfUnchanged(own, trashItems, idle, { status: { nextDisk } });
   });
-  await waitUntil(own, trashItems, item, ({ status }) => status?.disk === nextDisk, placementTimeoutMs);
+  await waitUnlessFailing(
+    own,
+    trashItems,
+    item,
+    ({ status }) => status?.disk === nextDisk,
+    placementTimeoutMs,
+  );
   for (const kept of item.spec.snapshots ?? []) await recreateSnapshot(job, subject, kept);
   await awaitDisk(job, item, planned, subject);
 }
@@ -108,7 +114,13 @@ async function createWaitingVolume(
 ): Promise<InstanceOrVolume> {
   const volume = await createFromImage(job, planned, `restore-${job.restore.metadata.uid ?? ''}`);
   const isPlaced = ({ status }: InstanceOrVolume): boolean => status?.member !== undefined;
-  const { status } = await waitUntil(job.own, findResource(volume), volume, isPlaced, placementTimeoutMs);
+  const { status } = await waitUnlessFailing(
+    job.own,
+    findResource(volume),
+    volume,
+    isPlaced,
+    placementTimeoutMs,
+  );
   if ((item.spec.member ?? status?.member) !== status?.member)
     throw new Error(
       `its disk is on member ${item.spec.member ?? ''}, but an instance on ${status?.member ?? ''} uses that name; pass --as NAME`,
@@ -129,9 +141,15 @@ async function awaitDisk(
       diskSince,
       ...(member !== undefined && { member, epoch: 1 }),
     });
-    await waitUntil(own, instances, subject, (seen) => isTrue(seen.status, 'Prepared'), placementTimeoutMs);
+    await waitUnlessFailing(
+      own,
+      instances,
+      subject,
+      (seen) => isTrue(seen.status, 'Prepared'),
+      placementTimeoutMs,
+    );
   } else {
-    await waitUntil(own, storageVolumes, subject, isReady, placementTimeoutMs);
+    await waitUnlessFailing(own, storageVolumes, subject, isReady, placementTimeoutMs);
     await patch(own, storageVolumes, subject, { status: { diskSince } });
   }
   await awaitSnapshots(job, subject);

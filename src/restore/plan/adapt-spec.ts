@@ -69,19 +69,6 @@ function isExclusive({ type, proxy, disk }: InstanceDevice, spec: InstanceSpec):
   );
 }
 
-/** Pins MAC addresses, given by the NIC's name. A NIC from a profile is copied into the spec for that. */
-export function withHwaddrs(
-  spec: InstanceSpec,
-  getProfile: GetProfile,
-  hwaddrs: ReadonlyMap<string, string>,
-): InstanceSpec {
-  return changeDevices(spec, getProfile, (device, name) =>
-    device.nic === undefined || !hwaddrs.has(name)
-      ? device
-      : { ...device, nic: { hwaddr: hwaddrs.get(name), ...device.nic } },
-  );
-}
-
 /** Drops the addresses that one of `others` has reserved since the backup. */
 export function dropConflictingAddresses(spec: InstanceSpec, others: readonly Instance[]): AdaptedSpec {
   const free = withoutTakenAddresses(

@@ -1,6 +1,4 @@
-import { isDeepStrictEqual } from 'node:util';
 import { restoredFromAnnotation } from '../../api/cluster/backup.ts';
-import { hasFeature } from '../../api/cluster/features.ts';
 import { instanceProfiles, instanceType, wantsRunning } from '../../api/defaults.ts';
 import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
 import { instances, instanceSets, profiles } from '../../api/generated/resources.ts';
@@ -24,7 +22,6 @@ import {
   findRootPool,
   isolateSpec,
   listVolumeNames,
-  withHwaddrs,
   withoutExclusiveResources,
   dropConflictingAddresses,
   type AdaptedSpec,
@@ -97,7 +94,7 @@ export function planInstance(
     expandWithExistingProfiles({ spec }, getProfile).cloudInit,
   );
   const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);
-  if (hwaddrs.size > 0 && hasFeature(facts, 'keptMacAddresses'))
+  if (hwaddrs.size > 0)
     metadata.annotations = {
       ...metadata.annotations,
       [hwaddrsAnnotation]: JSON.stringify(Object.fromEntries(hwaddrs)),
@@ -147,14 +144,7 @@ function adaptIdentity(
   const isBeside =
     living === undefined ? others.some((one) => keyOf(one) === keyOf(original)) : keyOf(living) !== key;
   if (isBeside) return withoutExclusiveResources(spec, getProfile);
-  // Members of an earlier release ignore the annotation, and need the addresses in the spec.
-  if (hasFeature(facts, 'keptMacAddresses')) return dropConflictingAddresses(spec, others);
-  const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);
-  const free = dropConflictingAddresses(withHwaddrs(spec, getProfile, hwaddrs), others);
-  const note = 'its NICs no longer follow its profiles; upgrade all members before a restore to avoid that';
-  return isDeepStrictEqual(Object.keys(free.spec.devices ?? {}), Object.keys(spec.devices ?? {}))
-    ? free
-    : { ...free, notes: [...free.notes, note] };
+  return dropConflictingAddresses(spec, others);
 }
 
 /**

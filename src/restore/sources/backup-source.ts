@@ -40,7 +40,7 @@ export async function openBackupSource(
         systemClock,
         backup.directory.read(item, signal),
         amount,
-        (reading) => job.report(`${nameSubject(item)}: ${reading}`, { reading }),
+        (reading, byteProgress) => job.report(`${nameSubject(item)}: ${reading}`, { reading, byteProgress }),
       );
       await uploadDisk(job.user, image, metadataBytes, batchChunks(content));
     },

@@ -112,8 +112,8 @@ export async function createDiskStreamer(
     };
     const describe = createProgressMeter(deps.clock, 'read');
     const onProgress = (doneBytes: number): Promise<void> => {
-      const reading = describe({ doneBytes, totalBytes: item.sizeBytes });
-      return show(`${nameSubject(item)}: ${reading}`, { reading });
+      const [reading, byteProgress] = describe({ doneBytes, totalBytes: item.sizeBytes });
+      return show(`${nameSubject(item)}: ${reading}`, { reading, byteProgress });
     };
     await streamDisk(deps, job, { member: status?.member ?? '', order, wait, onProgress });
     return true;

@@ -14,7 +14,7 @@ import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import { placementTimeoutMs } from '../apply/deliver-disk.ts';
 import { uploadDisk } from '../apply/stage-disk.ts';
 import { checkSnapshotPermissions, handOverDisk, isItemAlreadyRestored } from '../apply/take-from-trash.ts';
-import { read, waitUntil } from '../client.ts';
+import { read, waitUnlessFailing } from '../client.ts';
 import { findObject, findResource } from '../kinds.ts';
 import { planFromTrash } from '../plan/plan-from-trash.ts';
 import { isOnlineOrEvacuated } from '../plan/plan-refill.ts';
@@ -78,7 +78,7 @@ async function awaitFirstDisk(
   const isSettled = ({ status }: Instance): boolean =>
     status?.imageDigest !== undefined || findCondition(status, 'Placed')?.status === 'False';
   if (existing !== undefined)
-    await waitUntil(own, instances, existing, isSettled, placementTimeoutMs).catch(() => undefined);
+    await waitUnlessFailing(own, instances, existing, isSettled, placementTimeoutMs).catch(() => undefined);
 }
 
 async function check(

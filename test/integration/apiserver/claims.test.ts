@@ -23,8 +23,6 @@ describe('apiserver: exclusive claims on an instance by disruptive operations', 
     });
   const change = (name: string, patch: object) =>
     admin.send('PATCH', `${instances}/${name}${'status' in patch ? '/status' : ''}`, patch, merge);
-  const setLevel = (featureLevel: number) =>
-    admin.send('PATCH', `${root}/clusters/cluster/status`, { status: { featureLevel } }, merge);
   const claimAfter = async (name: string, patch: object) =>
     (JSON.parse((await change(name, patch)).text) as Instance).status?.claim;
   async function launch(status: object = {}, metadata = {}): Promise<string> {
@@ -44,7 +42,6 @@ describe('apiserver: exclusive claims on an instance by disruptive operations', 
       spec: {},
     });
   });
-  beforeEach(() => setLevel(5));
   after(async () => {
     await admin.close();
     await server.close();
@@ -68,13 +65,6 @@ describe('apiserver: exclusive claims on an instance by disruptive operations', 
       ['the evacuation of member a', 7 * 86_400_000],
     );
     assert.equal(await claimAfter(name, { status: { move: null } }), undefined);
-  });
-
-  it('records no claim at feature level 4, but still refuses a conflicting change', async () => {
-    await setLevel(4);
-    const name = await launch();
-    assert.equal(await claimAfter(name, { status: { move } }), undefined);
-    assert.equal((await change(name, { spec: { hold: 'x' } })).code, 409);
   });
 
   for (const [status, spec, refusal] of [

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { specForImport } from '../../../src/api/formats/export-index.ts';
 import { restoreAnnotation } from '../../../src/api/names.ts';
-import { exportedAnnotation } from '../../../src/api/storage/snapshot-content.ts';
 import { valueAt } from '../../../src/base/json-object.ts';
 import { createTestClient, type TestClient } from '../../support/apiserver/api-client.ts';
 import { startTestApiServer, type TestApiServer } from '../../support/apiserver/api-server.ts';
+import { exportedAnnotation } from '../../../src/api/storage/snapshot-content.ts';
 
 const apiVersion = 'muster.dev/v1alpha1';
 const root = `/apis/${apiVersion}`;
@@ -33,8 +33,6 @@ describe('apiserver: the hardware version of a VM', () => {
   const patch = (name: string, spec: object) => versionOf(send('PATCH', `${instances}/${name}`, { spec }));
   const apply = (name: string, spec: object) =>
     versionOf(send('PATCH', `${instances}/${name}?fieldManager=git`, build(name, spec), 'apply-patch+yaml'));
-  const setLevel = (featureLevel: number) =>
-    send('PATCH', `${root}/clusters/cluster/status`, { status: { featureLevel } });
 
   before(async () => {
     server = await startTestApiServer();
@@ -51,13 +49,13 @@ describe('apiserver: the hardware version of a VM', () => {
     await server.close();
   });
 
-  it('is 1 while any member runs a release that would ignore it', async () => {
-    await setLevel(3);
-    assert.equal(await apply('old', vm), undefined);
+  it('stays absent for the export of a VM that had none, and can be pinned to 1', async () => {
+    const images = `${root}/namespaces/default/images`;
+    const metadata = { name: 'former', annotations: { [exportedAnnotation]: 'true' } };
+    const spec = { ...vm, source: { file: 'old', member: 'n1' } };
+    await send('POST', images, { apiVersion, kind: 'Image', metadata, spec });
+    assert.equal(await apply('old', { ...vm, image: 'former' }), undefined);
     assert.equal(await create('pinned', { ...vm, hardwareVersion: 1 }), 1);
-    for (const spec of [{ hardwareVersion: 2 }, { guestOS: 'Windows' }, { boot: { firmware: 'BIOS' } }])
-      await assert.rejects(patch('old', spec), /needs feature level 4/);
-    await setLevel(4);
   });
 
   it('is 2 for a new or adopted VM, and a container has none', async () => {
@@ -84,7 +82,7 @@ describe('apiserver: the hardware version of a VM', () => {
   });
 
   it('survives updates that omit it', async () => {
-    assert.equal(await apply('old', { ...vm, description: 'applied again' }), undefined);
+    assert.equal(await apply('old', { ...vm, image: 'former', description: 'applied again' }), undefined);
     assert.equal(await apply('applied', vm), 2);
     assert.equal(await apply('applied', { ...vm, description: 'applied again' }), 2);
     assert.equal(await patch('new', { hardwareVersion: null }), 2);

@@ -142,7 +142,32 @@ describe('runtime/watch-until', () => {
   it('times out if the state stays unchanged for too long, and reports the last state', async () => {
     await setState('copying');
     const waiter = { ...buildWaiter(), clock: systemClock };
-    const waiting = waitFor(waiter, configMaps, job, (seen) => seen.data?.['state'] ?? 'new', 500);
+    const waiting = waitFor(waiter, configMaps, job, (seen) => seen.data?.['state'] ?? 'new', {
+      stallMs: 500,
+    });
     await assert.rejects(waiting, /Gave up after 0.5 s: copying/);
+  });
+
+  it('ends a wait whose state keeps changing at its total limit', async () => {
+    const waiter = { ...buildWaiter(), clock: systemClock };
+    const shown: string[] = [];
+    const waiting = waitFor(waiter, configMaps, job, () => `step ${shown.length}`, {
+      stallMs: 400,
+      totalMs: 900,
+      onWaiting: (state) => shown.push(state),
+    });
+    await assert.rejects(waiting, /Gave up after 0.9 s: step [1-9]/);
+  });
+
+  it("does not trust the caller's version of the object if it is told to read it again", async () => {
+    await setState('copying');
+    const outdated = { ...job, data: { state: 'done' } };
+    const waiter = { ...buildWaiter(), clock: systemClock };
+    const check = (seen: typeof job) => seen.data?.['state'] === 'done' || 'copying';
+    assert.equal(await waitFor(waiter, configMaps, outdated, check), outdated);
+    await assert.rejects(
+      waitFor(waiter, configMaps, outdated, check, { rereads: true, stallMs: 1 }),
+      /copying/,
+    );
   });
 });

@@ -2,9 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { stopMember } from '../../../scripts/lab/member-process.ts';
 import { waitUntilServing } from '../../../scripts/lab/wait-until-serving.ts';
-import { isTrue } from '../../../src/api/conditions.ts';
-import { clusters } from '../../../src/api/generated/resources.ts';
-import { ensureRelease } from '../../support/bare-hosts/previous-release.ts';
+import { ensurePreviousRelease } from '../../support/bare-hosts/previous-release.ts';
 import { useTestCluster } from '../../support/cluster.ts';
 import {
   checkData,
@@ -13,22 +11,18 @@ import {
   prepareDisruptions,
   runPairs,
 } from '../../support/disruptions/pairs.ts';
-import { eventually } from '../../support/eventually.ts';
 import { findLeader } from '../../support/observers/member-roles.ts';
 
-const release030 = 'daaa44c8f4301563cedf7308794264f0b38602e0';
-
-describe('long: disruptions during an upgrade from 0.3.0', function () {
+describe('long: disruptions during an upgrade from the previous release', function () {
   this.timeout(20 * 60_000);
   this.bail(true); // one member after the other is upgraded
   const upgraded = new Set<string>();
   let previous = '';
   before(async () => {
-    previous = await ensureRelease(release030);
+    previous = await ensurePreviousRelease();
   });
   const cluster = useTestCluster({
     name: 'mixdis',
-    subnet: 71,
     members: 3,
     prepare: prepareDisruptions,
     runtime: ({ name }) =>
@@ -63,7 +57,7 @@ describe('long: disruptions during an upgrade from 0.3.0', function () {
 
   it('completes a move to an old member while a third one is upgraded', () => upgradeDuringMove(1));
 
-  it('serializes disruptions under an upgraded leader, and stores no state that an old member cannot clear', async () => {
+  it('serializes disruptions under an upgraded leader', async () => {
     const { leader } = await findLeader(cluster());
     if (leader.name === 'n2') {
       await stopMember(leader);
@@ -75,20 +69,9 @@ describe('long: disruptions during an upgrade from 0.3.0', function () {
       ['move', 'Starting', 'rebuild'],
       ['restart', 'stopping', 'move'],
       ['move', 'Stopping', 'rename'],
+      ['overwrite', 'stopping', 'move'],
     ]);
-    await using api = cluster().openApi(1);
-    const [subject = assert.fail()] = await launchSubjects(cluster(), api, [['overwrite']]);
-    await get('overwrite').run(subject);
-    await checkData(subject, [get('overwrite')]);
-    assert(!isTrue((await subject.read()).status, 'Serving'));
-    await subject.removeAll();
   });
 
-  it('completes a move whose target is upgraded, and uses disruption claims afterwards', async () => {
-    await upgradeDuringMove(2);
-    await eventually('level 5', 60_000, async () =>
-      assert.equal((await cluster().get(clusters, 'cluster')).status?.featureLevel, 5),
-    );
-    await runPairs(cluster(), [['overwrite', 'stopping', 'move']]);
-  });
+  it('completes a move whose target is upgraded', () => upgradeDuringMove(2));
 });

@@ -3,7 +3,7 @@ import path from 'node:path';
 
 import { stopMember } from '../../../scripts/lab/member-process.ts';
 import { waitUntilServing } from '../../../scripts/lab/wait-until-serving.ts';
-import { lastAutomaticLevel } from '../../../src/api/cluster/feature-level.ts';
+import { baseLevel } from '../../../src/api/cluster/feature-level.ts';
 import { clusters } from '../../../src/api/generated/resources.ts';
 import { ensureRelease, release020 } from '../../support/bare-hosts/previous-release.ts';
 import { runMuster } from '../../support/clients/run-muster.ts';
@@ -25,7 +25,6 @@ describe('long: a VM created by release 0.2.0', function () {
   });
   const cluster = useTestCluster({
     name: 'vmup',
-    subnet: 145,
     members: 1,
     prepare: importMachineImage,
     runtime: () =>
@@ -69,7 +68,7 @@ describe('long: a VM created by release 0.2.0', function () {
     await cluster().lab.start(member);
     await waitUntilServing(member);
     await eventually('the new feature level', bootMs, async () => {
-      assert.equal((await cluster().get(clusters, 'cluster')).status?.featureLevel, lastAutomaticLevel);
+      assert.equal((await cluster().get(clusters, 'cluster')).status?.featureLevel, baseLevel);
     });
     await cluster().apply({ ...manifest, spec: { ...manifest.spec, description: 'applied again' } });
     assert.doesNotMatch(

@@ -92,18 +92,16 @@ describe('backup: a schedule', () => {
 
 describe('backup: the format of a schedule', () => {
   const reconciled = planSchedule(build({}, {}), 'id', nowMs);
-  for (const [what, spec, status, level, want] of [
-    ['that is new', {}, {}, 4, 'Incremental'],
-    ['that is new beside an earlier release', {}, {}, 3, undefined],
-    ['of an earlier release', {}, reconciled, 4, 'Full'],
+  for (const [what, spec, status, want] of [
+    ['that is new', {}, {}, 'Incremental'],
+    ['of an earlier release', {}, reconciled, 'Full'],
     [
       'whose owner asks for another',
       { format: 'Incremental' },
       { ...reconciled, format: 'Full' },
-      4,
       'Incremental',
     ],
-    ['whose owner has removed that request', {}, { ...reconciled, format: 'Incremental' }, 4, 'Incremental'],
+    ['whose owner has removed that request', {}, { ...reconciled, format: 'Incremental' }, 'Incremental'],
   ] as const)
-    it(`${what} is ${want}`, () => assert.equal(chooseFormat(build(spec, status), level), want));
+    it(`${what} is ${want}`, () => assert.equal(chooseFormat(build(spec, status)), want));
 });

@@ -39,12 +39,10 @@ describe('the changes that a pool reports', () => {
 });
 
 describe('the refresh of a replica', () => {
-  const lines = ['\ta:0:0 x y', 'b:0:0 x y', 'c:0:0 x y', '\tc:10:5 x y', 'c:15:5 x y', '\tc:5:5 x y'];
-  const list = (isSampled: boolean) =>
-    Array.fromAsync(listPossiblyChangedFiles(Readable.from(lines), () => isSampled));
+  const lines = ['\ta:0:0', 'b:0:0', 'c:0:0', '\tc:10:5', 'c:15:5', '\tc:5:5'];
 
   it('compares the files that no longer match a counterpart, except for ranges known to be equal', async () => {
-    assert.deepEqual(await list(false), [
+    assert.deepEqual(await Array.fromAsync(listPossiblyChangedFiles(Readable.from(lines))), [
       { path: 'b', equal: [] },
       {
         path: 'c',
@@ -55,13 +53,6 @@ describe('the refresh of a replica', () => {
       },
     ]);
   });
-
-  it('also compares sampled files in full', async () => {
-    assert.deepEqual(
-      await list(true),
-      ['a', 'b', 'c'].map((path) => ({ path, equal: [] })),
-    );
-  });
 });
 
 describe('a long copy', () => {
@@ -70,14 +61,17 @@ describe('a long copy', () => {
 
   it('shows its bytes, its total and the time left', () => {
     const show = createProgressMeter(clock, 'read');
-    assert.equal(show({ doneBytes: 0 }), '0B read');
+    assert.deepEqual(show({ doneBytes: 0 }), ['0B read', { done: 0 }]);
     nowMs += 10_000;
-    assert.equal(show({ doneBytes: 100, totalBytes: 400 }), '100B of 400B read (25 %), about 30s left');
-    assert.equal(
-      show({ doneBytes: 100, totalBytes: 400, isUpperBound: true }),
+    assert.deepEqual(show({ doneBytes: 100, totalBytes: 400 }), [
+      '100B of 400B read (25 %), about 30s left',
+      { done: 100, total: 400 },
+    ]);
+    assert.deepEqual(show({ doneBytes: 100, totalBytes: 400, isUpperBound: true }), [
       '100B of at most 400B read, up to 30s left',
-    );
-    assert.equal(show({ doneBytes: 500, totalBytes: 400 }), '500B read');
+      { done: 100 },
+    ]);
+    assert.deepEqual(show({ doneBytes: 500, totalBytes: 400 }), ['500B read', { done: 500 }]);
   });
 
   for (const [seconds, count] of [

@@ -284,12 +284,6 @@ describe('planRestore', () => {
     );
   });
 
-  it('writes the MAC addresses into the spec while a member would ignore the annotation, and reports it', () => {
-    const { instances, notes } = planRestore({ ...buildFacts({}), featureLevel: 4 });
-    assert.equal(instances[0]?.object.spec.devices?.['eth0']?.nic?.hwaddr, nicHwaddr('uid-web', 'eth0'));
-    assert.match(notes.join(), /its NICs no longer follow its profiles/);
-  });
-
   it('drops the addresses that another instance has reserved since', () => {
     const present = [instance('other', { devices: { eth0: reserved } })];
     assert.deepEqual(specOf({ web: claiming, present }).devices?.['eth0'], eth0);

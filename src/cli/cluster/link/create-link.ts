@@ -64,7 +64,7 @@ async function readToken({ token: given, unidirectional }: CreateFlags): Promise
 }
 
 async function printToken(connection: ClusterConnection, name: string, flags: CreateFlags): Promise<void> {
-  await waitFor(connection, name, ({ status }) => status?.tokenSecret !== undefined);
+  await waitForLink(connection, name, ({ status }) => status?.tokenSecret !== undefined);
   const token = readLinkTokenSecret(
     await connection.clusterApi.get(secrets, linkTokenSecretName(name), connection.signal),
   );
@@ -82,12 +82,12 @@ async function takeToken(connection: ClusterConnection, link: ClusterLink, token
   const { name } = link.metadata;
   const options = { fieldManager: 'muster', isForced: true };
   await connection.clusterApi.apply(secrets, buildLinkTokenSecret(link, token), options, connection.signal);
-  await waitFor(connection, name, isActive);
+  await waitForLink(connection, name, isActive);
   console.error(`Link ${name} is active.`);
 }
 
 async function confirmSite(connection: ClusterConnection, name: string): Promise<void> {
-  const link = await waitFor(
+  const link = await waitForLink(
     connection,
     name,
     (one) => isActive(one) || findCondition(one.status, 'Ready')?.reason === 'Unconfirmed',
@@ -105,7 +105,7 @@ async function confirmSite(connection: ClusterConnection, name: string): Promise
       {},
       connection.signal,
     );
-    await waitFor(connection, name, isActive);
+    await waitForLink(connection, name, isActive);
   }
   console.error(`Link ${name} is active.`);
 }
@@ -116,7 +116,7 @@ function isActive({ status }: ClusterLink): boolean {
 
 const failures = new Set(['FingerprintMismatch', 'TokenExpired', 'TokenRefused', 'Unreachable']);
 
-function waitFor(
+function waitForLink(
   connection: ClusterConnection,
   name: string,
   isThere: (link: ClusterLink) => boolean,

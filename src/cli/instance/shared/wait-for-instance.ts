@@ -1,13 +1,14 @@
 import type { Instance } from '../../../api/generated/instance.ts';
 import { instances } from '../../../api/generated/resources.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
-import { isWorthShowing, openProgressLine, mentionsByteCount } from '../../shared/progress-line.ts';
+import { openProgressLine } from '../../shared/progress-line.ts';
 import {
   findPlacementFailure,
   type Progress,
   type WaitingProgress,
 } from '../../../api/instance/instance-progress.ts';
-import { watchUntil } from '../../../runtime/watch-until.ts';
+import { findByteProgress } from '../../../api/byte-progress.ts';
+import { waitFor } from '../../../runtime/wait-for.ts';
 
 const timeoutMs = 120_000;
 /**
@@ -27,34 +28,33 @@ export interface AwaitedInstanceState {
 /** Waits for the requested state, and shows the cause of a delay. Returns undefined if the instance is deleted or recreated. */
 export async function waitForInstance(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
-  { metadata }: Instance,
+  given: Instance,
   { evaluate, done }: AwaitedInstanceState,
 ): Promise<Instance | undefined> {
-  const { name, uid } = metadata;
+  const { name } = given.metadata;
   let endMs = performance.now() + timeoutMs;
   using line = openProgressLine();
-  let last = { message: '', sinceMs: performance.now() };
-  const { found } = await watchUntil(connection, instances, metadata, (instance) => {
-    if (instance === undefined || instance.metadata.uid !== uid) return { found: undefined };
+  const check = (instance: Instance): string | true => {
     const progress = evaluate(instance);
-    if (progress.kind === 'done') {
-      line.clear();
-      if (progress.lacks !== undefined) console.error(`${name} ${done}, but: ${progress.lacks}`);
-      return { found: instance };
+    if (progress.kind === 'waiting') {
+      refuseToWait(instance, progress, done);
+      return progress.message;
     }
-    refuseToWait(instance, progress, done);
-    const { message } = progress;
-    const nowMs = performance.now();
-    const isNews = message !== last.message;
-    if (isNews) last = { message, sinceMs: nowMs };
-    if (nowMs - last.sinceMs > placementTimeoutMs) refuseUnplaced(instance);
-    // Work that reports its progress may take any time, as long as it advances.
-    if (isNews && isCopying(instance)) endMs = nowMs + timeoutMs;
-    if (nowMs > endMs) throw explainTimeout(name, message);
-    if (isWorthShowing(nowMs - last.sinceMs) || mentionsByteCount(message)) line.show(`${name}: ${message}`);
-    return undefined;
+    line.clear();
+    if (progress.lacks !== undefined) console.error(`${name} ${done}, but: ${progress.lacks}`);
+    return true;
+  };
+  return await waitFor(connection, instances, given, check, {
+    rereads: true,
+    stallMs: Infinity,
+    onWaiting(message, stoodMs, instance) {
+      if (stoodMs > placementTimeoutMs) refuseUnplaced(instance);
+      // Work that reports its progress may take any time, as long as it advances.
+      if (stoodMs === 0 && isCopying(instance)) endMs = performance.now() + timeoutMs;
+      if (performance.now() > endMs) throw explainTimeout(name, message);
+      line.showIfLasting(`${name}: ${message}`, stoodMs, findByteProgress(instance));
+    },
   });
-  return found;
 }
 
 /** Whether its image or its disk is being fetched, unpacked or moved. */

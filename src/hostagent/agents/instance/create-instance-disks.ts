@@ -48,8 +48,8 @@ export interface InstanceDisksDeps {
   readonly readSpace?: InstanceDisks['readSpace'];
   /** Whether an Image has this digest. */
   readonly isImageKnown?: (digest: string) => boolean;
-  /** False while the cluster has members of a release that does not know raw disks. */
-  readonly allowsRawDisks?: () => boolean;
+  /** False while the cluster has members that would leave `byteProgress` in a status. */
+  readonly reportsBytes?: () => boolean;
   /** Called when a job of this volume has ended. */
   readonly onEnd?: (volume: string) => void;
   /** Called with the name of an unusable pool, so that it is reconciled and reports the cause. */
@@ -73,10 +73,10 @@ export function createInstanceDisks({
   isOrphan,
   isLockStale,
   isInTrash = () => false,
-  allowsRawDisks = () => true,
   isImageKnown = () => true,
   readSpace = () => Promise.resolve(undefined),
   reclaim,
+  reportsBytes = () => true,
   onEnd,
   onTrouble,
   endUsers,
@@ -91,7 +91,7 @@ export function createInstanceDisks({
   function withLayout({ disk, ...reception }: ReceiveVolumeRequest): ReceiveVolumeRequest {
     const { rawBytes: diskBytes } = reception.offer;
     const space = disk ?? (diskBytes === undefined ? undefined : { diskBytes });
-    return space !== undefined && allowsRawDisks() ? { ...reception, disk: space } : reception;
+    return space === undefined ? reception : { ...reception, disk: space };
   }
 
   async function placeOf(name: string): Promise<LocatedPool | undefined> {
@@ -246,8 +246,7 @@ export function createInstanceDisks({
     findImage: (digest) => store.find(digest),
     findOffered: (uid) => offered?.find(uid),
 
-    create(pool, volume, from, { disk, ...rest } = {}) {
-      const shape = disk !== undefined && allowsRawDisks() ? { ...rest, disk } : rest;
+    create(pool, volume, from, shape = {}) {
       const request = { on: volume, doing: creatingDiskMessage, wake: () => onEnd?.(volume) };
       return jobs.ensure(request, async (report, signal) => {
         const place = await requirePlace(pool);
@@ -369,6 +368,8 @@ export function createInstanceDisks({
     giveUp: (volume) => jobs.cancel(volume),
 
     findProgress: (volume, doing) => (jobs.isBusy(volume) ? jobs.find({ on: volume, doing }) : undefined),
+
+    findBytes: (volume) => (reportsBytes() ? jobs.findBytes(volume) : undefined),
 
     isAtWork: (volume, doing) => jobs.find({ on: volume, doing }) !== undefined,
 

@@ -1,4 +1,3 @@
-import { hasFeature } from '../../../api/cluster/features.ts';
 import { findCondition, type ConditionText } from '../../../api/conditions.ts';
 import { wantsFrozen } from '../../../api/defaults.ts';
 import { formatTimestamp } from '../../../api/formats/timestamp.ts';
@@ -52,6 +51,8 @@ import {
   findRestartForNetwork,
   networkRestartRecheckMs,
 } from '../../instance/status/serving.ts';
+import { volumeName } from '../../shared/instance-names.ts';
+import { uidOf } from '../../shared/agent-tools.ts';
 
 export type ReportStatusDeps = CommitReportDeps &
   PlanDeps &
@@ -108,9 +109,8 @@ export async function reportStatus(
   status.imageDigest = pass.disk?.imageDigest ?? status.imageDigest;
   if (pass.disk !== undefined)
     Object.assign(status, buildRestoreRebuildStatus(stored, pass.disk), { recovery: undefined });
-  const hasLevel = hasFeature(pass.world, 'servingCondition');
-  if (hasLevel) status.assignedAddresses = await readAssignedAddresses(deps.devices.nic, pass, clock.now());
-  if (hasLevel && pass.disk !== undefined && status.healed?.disk === 'Standby') status.healed.promoted = true;
+  status.assignedAddresses = await readAssignedAddresses(deps.devices.nic, pass, clock.now());
+  if (pass.disk !== undefined && status.healed?.disk === 'Standby') status.healed.promoted = true;
   if (pass.disk !== undefined && (await deps.disks.isShared(pass.disk.pool)))
     status.sharedPool = pass.disk.pool;
   if (pass.rootfs !== undefined && stored.spec.type === 'virtual-machine')
@@ -118,20 +118,19 @@ export async function reportStatus(
   const waiting = facts.prepared.isStalled === true ? 'Blocked' : 'Waiting';
   reportDiskReplacement(stored, status, pass.disk, pass.progress === undefined ? waiting : 'Started');
   recordDiskReplacementTime(stored, status, deps.clock.now());
+  status.byteProgress =
+    pass.progress === undefined ? undefined : deps.disks.findBytes(volumeName(pass.hostName, uidOf(stored)));
   status.awaitsDefinition =
     (facts.prepared.reason === 'Preparing' && pass.progress === undefined) || undefined;
   setAgentCondition(draft, status, 'Prepared', facts.prepared, clock.now());
   setAgentCondition(draft, status, 'Running', report.running, clock.now());
-  // `Serving` needs the feature level, because a member of an earlier release would leave it stale after the instance
-  // moved there.
-  if (hasLevel || findCondition(status, servingCondition) !== undefined)
-    setAgentCondition(
-      draft,
-      status,
-      servingCondition,
-      buildServingCondition(stored, facts, report.running),
-      clock.now(),
-    );
+  setAgentCondition(
+    draft,
+    status,
+    servingCondition,
+    buildServingCondition(stored, facts, report.running),
+    clock.now(),
+  );
   setAgentCondition(draft, status, 'Ready', ready, clock.now());
   reportHealthProblems(deps, pass, draft);
   if (pass.rootfs !== undefined) reportFit(deps, draft, pass.disk?.fit);

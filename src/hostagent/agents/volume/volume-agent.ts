@@ -54,6 +54,7 @@ export interface VolumeAgentDeps
     | 'create'
     | 'detach'
     | 'find'
+    | 'findBytes'
     | 'findImage'
     | 'findOffered'
     | 'findReplacement'
@@ -353,6 +354,8 @@ async function report(
   const draft = structuredClone(stored);
   const status = (draft.status ??= {});
   Object.assign(status, made);
+  const isWorking = ready.reason === 'Making' || ready.reason === 'Restoring';
+  status.byteProgress = isWorking ? deps.disks.findBytes(volumeIdOf(stored)) : undefined;
   const waiting = ready.isStalled === true ? 'Blocked' : 'Waiting';
   reportDiskReplacement(stored, status, record, ready.reason === 'Restoring' ? 'Started' : waiting);
   recordDiskReplacementTime(stored, status, clock.now());

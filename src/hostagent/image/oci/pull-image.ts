@@ -239,7 +239,7 @@ function reportFetched(
   const over = new AbortController();
   const pollProgress = async (): Promise<never> => {
     for (;;) {
-      report(`${Math.ceil(countFetched() / 1024 ** 2)} MiB`);
+      report(`${Math.ceil(countFetched() / 1024 ** 2)} MiB`, { done: countFetched() });
       await clock.sleep(1_000, over.signal);
     }
   };

@@ -77,7 +77,8 @@ async function* receive(
         `fetching ${url}: it is longer than ${sizeBytes ?? maxBytes} bytes`,
       );
     }
-    report(describeProgress(place.received, totalBytes));
+    const total = Number.isSafeInteger(totalBytes) ? totalBytes : undefined;
+    report(describeProgress(place.received, totalBytes), { done: place.received, total });
     yield chunk;
   }
   if (sizeBytes !== undefined && place.received < sizeBytes) throw new Error('it ended too early');

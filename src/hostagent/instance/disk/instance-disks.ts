@@ -17,6 +17,7 @@ import type { OfferedImage } from '../../storage/offered-disks.ts';
 import type { RemoteSource } from './remote-source.ts';
 import type { ReceiveVolumeRequest } from '../../storage/transfer/volume-transfer.ts';
 import type { InstanceStartLock } from '../start/instance-start-lock.ts';
+import type { ProgressAmount } from '../../../api/formats/progress.ts';
 
 /** The root disks in this host's pools. A volume is named after the instance's ID: see `volumeName`. */
 export interface InstanceDisks {
@@ -108,6 +109,8 @@ export interface InstanceDisks {
   giveUp(volume: string): Promise<void>;
   /** Returns the progress of the volume's current job, if it has this description. */
   findProgress(volume: string, doing: string): string | undefined;
+  /** Returns how many bytes the volume's current job has copied. */
+  findBytes(volume: string): ProgressAmount | undefined;
   /** Whether the volume's current job has this description. */
   isAtWork(volume: string, doing: string): boolean;
   /** Packs a snapshot's root file system: see `StorageDriver.pack`. */

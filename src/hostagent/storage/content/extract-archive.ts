@@ -11,12 +11,14 @@ import { fileFlagsHeaderKey } from './flags-entry.ts';
 
 // Attributes that may be dropped: security labels, which the host's kernel assigns, and those of other file systems.
 const harmlessAttributes = '(security[.](selinux|SMACK64|ima|evm)|trusted[.]SGI_ACL_[A-Z]+)';
+/** Also of `muster-disk set-flags`. */
+const dataLossExitCode = 65;
 const reportLoss = `
 END {
   if (lost == "") exit
   if (length(lost) > 300) lost = substr(lost, 1, 180) "..." substr(lost, length(lost) - 100)
   print "cannot keep " lost
-  exit 1
+  exit ${dataLossExitCode}
 }
 `;
 // tar only warns about an attribute that it cannot set.
@@ -90,9 +92,8 @@ export function failOnSquashfsDataLoss(unsquashfs: readonly string[]): readonly 
 
 /** Returns a descriptive error if the command failed because something could not be preserved, and otherwise undefined. */
 export function findDataLossError(error: unknown): HostError | undefined {
-  if (!isHostError(error, 'CommandFailed')) return undefined;
-  const loss = /cannot keep (?:tar: )?(.*)$/.exec((error.failed?.stderrTail ?? error.message).trim())?.[1];
-  if (loss === undefined) return undefined;
+  if (!isHostError(error, 'CommandFailed') || error.failed?.exitCode !== dataLossExitCode) return undefined;
+  const loss = error.failed.stderrTail.trim().replace(/^.*cannot keep (?:tar: )?/s, '');
   const advice = /Invalid argument$/.test(loss)
     ? '; IDs above 65535 need security.idmap.size or a privileged container'
     : /not permitted$/.test(loss)

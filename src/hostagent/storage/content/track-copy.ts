@@ -26,7 +26,7 @@ export function trackCopyProgress(
     const totalBytes = await measure(from);
     for (;;) {
       const startMs = clock.monotonicMs();
-      report(describe({ doneBytes: await measure(to), totalBytes }));
+      report(...describe({ doneBytes: await measure(to), totalBytes }));
       await clock.sleep(Math.max(everyMs, pauseFactor * (clock.monotonicMs() - startMs)), over.signal);
     }
   }

@@ -12,7 +12,7 @@ export function trackProgress(clock: Clock, file: string, report: ReportProgress
   const look = async (): Promise<void> => {
     const amount = await readAmount(file).catch(() => undefined);
     if (held.isOver) return;
-    if (amount !== undefined) report(describe(amount));
+    if (amount !== undefined) report(...describe(amount));
     wait();
   };
   const wait = (): void => {

@@ -48,6 +48,7 @@ import {
   type LockedVolumeContext,
 } from './pool-call-context.ts';
 import { measureVolumeShape } from './sizes.ts';
+import type { ReportProgress } from '../../shared/jobs.ts';
 
 /** Receives the missing snapshots, and then the volume. Each gets its name only when it is complete. */
 export async function receiveDisk(turn: LockedVolumeContext, asked: ReceiveVolumeRequest): Promise<void> {
@@ -55,8 +56,8 @@ export async function receiveDisk(turn: LockedVolumeContext, asked: ReceiveVolum
   const { volume, offer, isChanging, disk: space } = reception;
   for (const [index, snapshot] of offer.snapshots.entries()) {
     if (findDisk(turn, nameSnapshot({ volume, snapshot })) !== undefined) continue;
-    const report = (progress: string): void =>
-      turn.report(`snapshot ${index + 1} of ${offer.snapshots.length}, ${progress}`);
+    const report: ReportProgress = (progress, bytes) =>
+      turn.report(`snapshot ${index + 1} of ${offer.snapshots.length}, ${progress}`, bytes);
     await receivePart(
       await listPoolDisks({ ...turn, report }),
       { ...reception, isChanging: false },

@@ -55,8 +55,8 @@ export async function receiveTree(
   for (const [index, snapshot] of offer.snapshots.entries()) {
     const entry = nameSnapshot({ volume, snapshot });
     if (entries.includes(entry)) continue;
-    const source = withProgress(deps, reception.source, (progress) =>
-      report(`snapshot ${index + 1} of ${offer.snapshots.length}, ${progress}`),
+    const source = withProgress(deps, reception.source, (progress, bytes) =>
+      report(`snapshot ${index + 1} of ${offer.snapshots.length}, ${progress}`, bytes),
     );
     await receivePart(
       deps,

@@ -51,7 +51,9 @@ export function buildReceiveBlocksCommand(
   };
 }
 
+const tooSmallExitCode = 3;
+
 /** Whether receiving failed because the device is smaller than the sender's disk. The file then has the needed length. */
 export function isDeviceTooSmallError(error: unknown): boolean {
-  return isHostError(error) && error.message.includes('larger than the volume');
+  return isHostError(error) && error.failed?.exitCode === tooSmallExitCode;
 }

@@ -72,7 +72,7 @@ export function withProgress(
       totalBytes ??= size?.read();
       if (clock.monotonicMs() - reportedMs >= reportEveryMs) {
         reportedMs = clock.monotonicMs();
-        report(describe({ doneBytes, totalBytes, isUpperBound }));
+        report(...describe({ doneBytes, totalBytes, isUpperBound }));
       }
       yield chunk;
     }

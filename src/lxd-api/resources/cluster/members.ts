@@ -211,7 +211,7 @@ async function changeState(call: Call): Promise<Reply> {
         report({ evacuation_progress: progress });
         return progress;
       };
-      await waitUntil(inner, members, changed, check, diskTimeoutMs);
+      await waitUntil(inner, members, changed, check, { stallMs: diskTimeoutMs });
       if (isLeaving) await requireNoneLeft(inner, changed);
     },
   });

@@ -46,5 +46,5 @@ export function waitForImage(call: Call, image: Image, progress?: (text: string)
     if (reason === 'NotImported') progress?.(message);
     return message;
   };
-  return waitUntil(call, images, image, check, diskTimeoutMs);
+  return waitUntil(call, images, image, check, { stallMs: diskTimeoutMs });
 }

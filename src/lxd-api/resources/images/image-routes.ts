@@ -110,7 +110,7 @@ async function refresh(call: Call, image: Image): Promise<boolean> {
     images,
     asked,
     (seen) => !isRefreshWanted(seen) || 'the server has not answered',
-    diskTimeoutMs,
+    { stallMs: diskTimeoutMs },
   );
   const { reason, message = '' } = findCondition(status, 'UpToDate') ?? {};
   if (reason === 'UpdateFailed') throw new LxdError(400, `Failed to refresh the image: ${message}`);

@@ -19,7 +19,7 @@ import { runTransfer } from '../../run-transfer.ts';
 import { importArchive } from '../../streams/import-backup.ts';
 import { readHeader } from '../../streams/subresource.ts';
 import { listUsedByEntries } from '../users.ts';
-import { buildObject, removeAndWait, runOperation, waitUntilReady } from '../writes.ts';
+import { buildObject, removeAndWait, runOperation, waitUntilApplied } from '../writes.ts';
 import {
   getSnapshot,
   getVolume,
@@ -62,7 +62,7 @@ export async function createVolume(call: Call): Promise<Reply> {
     throw error;
   });
   if (volume.spec.member !== undefined)
-    await waitUntilReady(call, storageVolumes, volume).catch(async (error: unknown) => {
+    await waitUntilApplied(call, storageVolumes, volume).catch(async (error: unknown) => {
       await removeAndWait({ ...call, signal: call.lasting }, storageVolumes, volume).catch(() => undefined);
       throw error;
     });

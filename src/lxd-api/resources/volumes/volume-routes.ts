@@ -19,7 +19,7 @@ import { changeObject, checkName, listObjects, readProjectName, requireFreeName 
 import { LxdError, syncResponse, type Reply } from '../../reply.ts';
 import { backupRoutes } from '../../streams/backups.ts';
 import { readExpiry, replyWithEtag, buildPutAndPatchRoutes, type MergeRequestIntoView } from '../requests.ts';
-import { createObject, removeAndWait, runOperation, waitUntilReady, requireUnused } from '../writes.ts';
+import { createObject, removeAndWait, runOperation, waitUntilApplied, requireUnused } from '../writes.ts';
 import { listUsedByEntries, usedByOf } from '../users.ts';
 import { createVolume, moveVolume } from './create-volume.ts';
 import {
@@ -221,7 +221,7 @@ async function updateVolume(call: Call, merge: MergeRequestIntoView): Promise<vo
       spec: { description: wanted.text('description') },
     });
   });
-  if (changed.status?.member !== undefined) await waitUntilReady(call, storageVolumes, changed);
+  if (changed.status?.member !== undefined) await waitUntilApplied(call, storageVolumes, changed);
 }
 
 /** The API would accept the deletion of a volume that is in use, and erase it at the next detach. LXD refuses. */

@@ -10,8 +10,8 @@ import { inBootOrder } from '../../../../src/cli/instance/shared/in-boot-order.t
 
 type Conditions = NonNullable<NonNullable<Instance['status']>['conditions']>;
 
-/** As below feature level 4, where no Operation can be created. */
-const refuseOperation = () => Promise.reject(apiError('Forbidden', 'needs feature level 4'));
+/** As for a role that may not create Operations. */
+const refuseOperation = () => Promise.reject(apiError('Forbidden', 'cannot create operations'));
 
 function restartEach(connection: Parameters<typeof restart>[0], found: readonly Instance[]) {
   connection.clusterApi.create = refuseOperation;

@@ -112,7 +112,7 @@ describe('hostagent/instance/drain', () => {
     assert.match(await wait(), /open connections/);
   });
 
-  it('waits for no acknowledgement where the controller requests none, as below feature level 4', async () => {
+  it('waits for no acknowledgement where the controller requests none', async () => {
     const { world, wait } = await setUp(serving);
     await wait();
     world.status = { targets: [] };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as settle } from 'node:timers/promises';
 import { HostError } from '../../../../src/hostagent/exec/host-error.ts';
-import { IncomingMoveJobs } from '../../../../src/hostagent/shared/arrivals.ts';
+import { IncomingMoveJobs, type CopyPass } from '../../../../src/hostagent/shared/arrivals.ts';
 import { neverAborted } from '../../../support/build-objects.ts';
 import { FakeClock } from '../../../support/fake-clock.ts';
 
@@ -37,6 +37,27 @@ describe('hostagent/shared/arrivals', () => {
       );
     });
   }
+
+  for (const isAllowed of [true, false])
+    it(`gives the bytes of a copy ${isAllowed ? 'as numbers' : 'only in words below their feature level'}`, async () => {
+      const arrivals = new IncomingMoveJobs(new FakeClock(), neverAborted, () => isAllowed);
+      const byteProgress = { done: 1, total: 4 };
+      const pass: CopyPass = {
+        id: '1',
+        namespace: 'red',
+        isLast: false,
+        work(report) {
+          report('a quarter', byteProgress);
+          return Promise.withResolvers<undefined>().promise;
+        },
+        wake: () => undefined,
+        end: () => Promise.resolve(),
+      };
+      await arrivals.ensure('web', pass);
+      await settle();
+      const want = { kind: 'working', message: 'a quarter', ...(isAllowed && { byteProgress }) };
+      assert.deepEqual(await arrivals.ensure('web', pass), want);
+    });
 
   it('lets other incoming moves copy while failed moves wait for their retry', async () => {
     const arrivals = new IncomingMoveJobs(new FakeClock(), neverAborted);

@@ -62,16 +62,19 @@ const finish = (level: number, ...withoutMembers: string[]) => ({ finish: { leve
 const table: readonly (readonly [string, Case, number | undefined])[] = [
   ['starts a new cluster at the newest level', { members: '6' }, 6],
   ['sets no level before a member has reported', { members: '?' }, undefined],
-  ['stays while one member is older', { before: 1, members: '2, 1, 2' }, 1],
-  ['rises with the last member up to level 5', { before: 1, members: '4, 3, 2' }, 2],
-  ['stops at level 5 if a release was skipped', { before: 3, members: '6, 6' }, 5],
-  ['never falls', { before: 3, members: '2, 3' }, 3],
-  ['waits for a member that has not reported', { before: 1, members: '2, ?' }, 1],
-  ['waits for an older member that is offline', { before: 4, members: '5, 4 offline' }, 4],
+  [
+    'rises to the base level at once, which blocks older members',
+    { before: 1, members: '7, 1, 4 offline' },
+    5,
+  ],
+  ['stops at the base level if a release was skipped', { before: 3, members: '6, 6' }, 5],
+  ['never falls', { before: 7, members: '6, 7' }, 7],
+  ['stays while one member is older', { ...expired, members: '6, 5, 6' }, 5],
+  ['waits for a member that has not reported', { ...expired, members: '6, ?' }, 5],
   [
     'does not wait for a member that a restore left without a host',
-    { before: 3, members: '5, 3 hostless' },
-    5,
+    { ...expired, members: '6, 5 hostless' },
+    6,
   ],
   ['holds level 5 for a week', { ...held, hours: 167 }, 5],
   ['rises after a week', expired, 6],
@@ -111,9 +114,9 @@ describe('reconcilers/cluster/feature-level', () => {
       level: 6,
       until: '2026-01-08T00:00:00Z',
     });
-    assert.partialDeepStrictEqual((await reconcile({ before: 4, members: '5, 4' })).upgradeHold, {
-      message: 'the feature level is held at 4 until these members report the new release: n2',
-      waiting: ['the trash'],
+    assert.partialDeepStrictEqual((await reconcile({ before: 5, members: '6, 5' })).upgradeHold, {
+      message: 'the feature level is held at 5 until these members report the new release: n2',
+      waiting: ['witnesses'],
     });
     assert.partialDeepStrictEqual(
       (await reconcile({ ...held, members: '6, 6 offline', hold: finish(6) })).upgradeHold,

@@ -30,11 +30,4 @@ describe('reconcilers/policy/plan-draining', () => {
     const status = { targets: [target('a')], revision: 4, draining: [entry('a', 4), entry('down', 3)] };
     assert.deepEqual(planDraining([target('gone')], status, deps), nothing);
   });
-
-  it('requests no acknowledgement while a member could not give it', () => {
-    assert.deepEqual(
-      planDraining([target('a')], { targets: [] }, { ...deps, listForwardingMembers: () => undefined }),
-      nothing,
-    );
-  });
 });

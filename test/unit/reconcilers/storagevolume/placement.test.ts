@@ -33,19 +33,11 @@ const depsWith = (...members: readonly (string | undefined)[]) => ({
     status: { members: ['a', 'b', 'c'].map((name) => ({ name, state: 'Created' as const })) },
   },
   sharedPool: undefined,
-  featureLevel: 4,
   nowMs: () => 0,
   listInstances: () => members.map((member, index) => buildInstance(`web-${index}`, { status: { member } })),
 });
 
 describe('reconcilers/storagevolume/placement', () => {
-  it('begins no move below feature level 4', async () => {
-    const volume = build({ member: 'b' }, { member: 'a', path: '/data', requestedMember: 'a' });
-    const outcome = await runStep(volumePlacementStep, volume, { ...depsWith(), featureLevel: 3 });
-    assert.match(outcome, /CannotMove.*feature level 4/);
-    assert.equal(volume.status.move, undefined);
-  });
-
   const cases = [
     {
       name: 'goes where its first user is',

@@ -1,4 +1,4 @@
-import { createProgressMeter } from '../../../../api/formats/progress.ts';
+import { createProgressMeter, type ProgressAmount } from '../../../../api/formats/progress.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { ignoreAlreadyRemoved } from '../change-machine.ts';
@@ -10,7 +10,7 @@ const cleanupMs = 30_000;
 const mirrorBytes = 4 * 1024 ** 2;
 
 /** `isHeadway` is false once the job only follows the guest's writes, which could go on for ever. */
-type ReportMirror = (text: string, isHeadway: boolean) => void;
+type ReportMirror = (text: string, bytes: ProgressAmount, isHeadway: boolean) => void;
 
 /** Copies the root disk to the NBD server on the stream `mirror`. Returns when the mirror only has to follow new writes. */
 export async function startMirror(
@@ -59,7 +59,8 @@ export async function awaitMirror(
     mostLeftBytes = Math.max(mostLeftBytes, leftBytes);
     const isHeadway = Number(offset) > copiedBytes && copiedBytes < mostLeftBytes;
     copiedBytes = Number(offset);
-    report?.(`its disk: ${describe({ doneBytes: copiedBytes, totalBytes: Number(len) })}`, isHeadway);
+    const [text, bytes] = describe({ doneBytes: copiedBytes, totalBytes: Number(len) });
+    report?.(`its disk: ${text}`, bytes, isHeadway);
     await clock.sleep(pollIntervalMs, signal);
   }
 }

@@ -122,9 +122,9 @@ async function send(
   if (!isDiskShared) {
     const disk = answers.pipe(await monitor.openStream('mirror', signal));
     pass('disk', disk).catch(() => undefined); // the mirror job reports the failure
-    await startMirror(tools, signal, (text, isHeadway) => {
+    await startMirror(tools, signal, (text, bytes, isHeadway) => {
       if (isHeadway) deadline.renew();
-      report(text);
+      report(text, bytes);
     });
   }
 
