@@ -1,5 +1,10 @@
 import { valueAt } from '../base/json-object.ts';
-import type { ProgressAmount } from './formats/progress.ts';
+
+/** How much of some work is done. A status has it as `byteProgress`, beside a message that says the same in words. */
+export interface ProgressAmount {
+  readonly done: number;
+  readonly total?: number | undefined;
+}
 
 /** Returns the bytes of the copy that an object's status reports: that of its move, or else its own. */
 export function findByteProgress(

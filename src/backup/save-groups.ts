@@ -1,5 +1,5 @@
 import { backupLabel } from '../api/cluster/backup.ts';
-import { type ByteProgress, createProgressMeter, type ProgressAmount } from '../api/formats/progress.ts';
+import { type ByteProgress, createProgressMeter } from '../api/formats/progress.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { instances, snapshots } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
@@ -16,6 +16,7 @@ import { withIdleTimeout } from './idle-timeout.ts';
 import { isDiskAlreadyDeleted, type ItemToBackUp } from './list-items-to-back-up.ts';
 import type { DiskStreamDeps } from './open-content.ts';
 import { getSubject } from './subject-access.ts';
+import type { ProgressAmount } from '../api/byte-progress.ts';
 
 export interface SavingOrder {
   readonly writer: BackupWriter;

@@ -17,7 +17,7 @@ import {
 } from '../api/instance/claim.ts';
 import { classifyProgress, type Progress, type WaitingProgress } from '../api/instance/instance-progress.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import type { ProgressAmount } from '../api/formats/progress.ts';
+import type { ProgressAmount } from '../api/byte-progress.ts';
 
 /** An annotation on the object that an Operation has created, with the UID of that Operation. */
 export const createdByAnnotation = 'muster.dev/created-by-operation';

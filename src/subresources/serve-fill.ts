@@ -16,7 +16,7 @@ import { instanceHostName, volumeName } from '../hostagent/shared/instance-names
 import { findVolumePool } from '../hostagent/host/find-volume-pool.ts';
 import { volumeIdOf } from '../hostagent/shared/volume-id.ts';
 import { forwardRequest, requireStarted, type ServingDeps } from './forward-request.ts';
-import type { ProgressAmount } from '../api/formats/progress.ts';
+import type { ProgressAmount } from '../api/byte-progress.ts';
 
 type FillServerDeps = ServingDeps<{ readonly host: Host }>;
 

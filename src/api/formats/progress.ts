@@ -1,18 +1,13 @@
 import type { Clock } from '../../base/clock.ts';
 import { formatAge } from './human-age.ts';
 import { humanizeBytes } from './quantity.ts';
+import type { ProgressAmount } from '../byte-progress.ts';
 
 export interface ByteProgress {
   readonly doneBytes: number;
   readonly totalBytes?: number | undefined;
   /** Less may be needed, because only differences are sent, or the data is compressed. */
   readonly isUpperBound?: boolean;
-}
-
-/** How much of some work is done. A status has it as `byteProgress`, beside a message that says the same in words. */
-export interface ProgressAmount {
-  readonly done: number;
-  readonly total?: number | undefined;
 }
 
 /** A rate over a shorter time would mostly measure buffers. */

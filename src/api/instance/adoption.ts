@@ -1,6 +1,6 @@
 import type { Instance } from '../generated/instance.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
-import type { ProgressAmount } from '../formats/progress.ts';
+import type { ProgressAmount } from '../byte-progress.ts';
 
 /** The `spec.hold` of an object that `muster adopt` has not handed over yet, or has given back. */
 export const adoptionHold = 'adoption';

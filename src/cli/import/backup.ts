@@ -5,7 +5,7 @@ import type { Range } from '../../base/nameless-file.ts';
 import type { Spool } from './scratch-file.ts';
 import type { ReportSkippedItem } from './tree-writer.ts';
 import type { LocalDisk } from './upload.ts';
-import type { ProgressAmount } from '../../api/formats/progress.ts';
+import type { ProgressAmount } from '../../api/byte-progress.ts';
 
 /** A backup written by another program, described in LXD's terms, which are then translated. */
 export interface Backup {

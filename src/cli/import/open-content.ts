@@ -5,7 +5,7 @@ import { streamProgramOutput } from './stream-program-output.ts';
 import { readRange } from '../../base/nameless-file.ts';
 import { createByteReader, type ByteReader } from '../../base/tar/byte-reader.ts';
 import { isTarHeader } from '../../base/tar/header.ts';
-import type { ProgressAmount } from '../../api/formats/progress.ts';
+import type { ProgressAmount } from '../../api/byte-progress.ts';
 
 /** A local file, decompressed. */
 export interface InputContent extends AsyncDisposable {

@@ -1,5 +1,5 @@
-import type { ProgressAmount } from '../../api/formats/progress.ts';
 import { sanitizeLine } from '../../base/sanitize-line.ts';
+import type { ProgressAmount } from '../../api/byte-progress.ts';
 
 /** Shows progress: as one redrawn line on a terminal, and otherwise as one line per change. */
 export interface ProgressLine extends Disposable {

@@ -93,7 +93,7 @@ async function start(
       if (exitCode === 0 || tolerated.includes(exitCode)) return undefined;
       const code = /No space left|quota exceeded/.test(complaint) ? 'NoSpace' : 'CommandFailed';
       const said = code === 'NoSpace' ? summarizeStderr(complaint) : complaint;
-      const failed = { command: program, stderrTail: complaint, ...(exitCode !== undefined && { exitCode }) };
+      const failed = { command: program, stderrTail: complaint, exitCode };
       return new HostError(code, `${doing}: ${said || `${program} exited with ${exitCode}`}`, { failed });
     },
     (error: unknown) => (signal.reason ?? error) as Error, // only Errors are thrown here

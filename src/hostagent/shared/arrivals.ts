@@ -10,7 +10,7 @@ import {
   queuedAfterMs,
   queuedMessage,
 } from './jobs.ts';
-import type { ProgressAmount } from '../../api/formats/progress.ts';
+import type { ProgressAmount } from '../../api/byte-progress.ts';
 
 export interface CopyPass {
   /** Identifies one pass of the disk copy. A request with another ID replaces the running pass. */

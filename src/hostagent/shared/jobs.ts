@@ -1,7 +1,7 @@
 import { parseKey } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { FairQueue } from '../../base/fair-queue.ts';
-import type { ProgressAmount } from '../../api/formats/progress.ts';
+import type { ProgressAmount } from '../../api/byte-progress.ts';
 
 /** Reports a job's progress as a short, human-readable text, and a copy's also as numbers. */
 export type ReportProgress = (progress: string, bytes?: ProgressAmount) => void;

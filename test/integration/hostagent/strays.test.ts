@@ -62,6 +62,7 @@ describe('hostagent/strays: orphaned instances on an intermittently available di
       copyToPool: () => assert.fail('nothing moves here'),
       removeSpare: () => assert.fail('nothing moves here'),
       isRemovingSpare: () => false,
+      findBytes: () => undefined,
       findReplacement: () => undefined,
       findImage: () => Promise.resolve(undefined),
       create: () => assert.fail('nothing is made here'),

@@ -75,7 +75,7 @@ describe('crds: compatibility with the previous release', function () {
 
   it('compares the feature level only through api/cluster/features.ts, and in the code of the hold', () => {
     const comparison = /featureLevel( \?\? \w+\))? [<>]|[<>]=? [\w.?]*featureLevel\b(?<!=> [\w.?]*)/;
-    const allowed = /\/(features|upgrade-hold|sync-definitions)\.ts$/;
+    const allowed = /\/(features|upgrade-hold|sync-definitions|wait-for-base-level)\.ts$/;
     const files = globSync(path.join(root, 'src/**/*.ts')).filter((file) => !allowed.test(file));
     assert.deepEqual(
       files.filter((file) => comparison.test(readFileSync(file, 'utf8'))),

@@ -17,7 +17,7 @@ import type { OfferedImage } from '../../storage/offered-disks.ts';
 import type { RemoteSource } from './remote-source.ts';
 import type { ReceiveVolumeRequest } from '../../storage/transfer/volume-transfer.ts';
 import type { InstanceStartLock } from '../start/instance-start-lock.ts';
-import type { ProgressAmount } from '../../../api/formats/progress.ts';
+import type { ProgressAmount } from '../../../api/byte-progress.ts';
 
 /** The root disks in this host's pools. A volume is named after the instance's ID: see `volumeName`. */
 export interface InstanceDisks {

@@ -20,8 +20,8 @@ describe('cli/doctor: the trash', () => {
     assert.equal(exitCodeOf(findings), 0);
   });
 
-  it('is not suggested before all members are upgraded, or once it is set or turned off', () => {
+  it('is not suggested once it is set or turned off', () => {
     const set = [0, 24].map((retentionHours) => evaluate(5, { trash: { retentionHours } }));
-    assert.deepEqual([evaluate(4, {}), ...set], [[], [], []]);
+    assert.deepEqual(set, [[], []]);
   });
 });

@@ -26,6 +26,7 @@ function buildMember(reason: string, status: StorageVolume['status'], known?: Vo
       isPoolMade: () => host.isPoolMade,
       isShared: () => true,
       isBusy: () => host.isBusy,
+      findBytes: () => undefined,
       findReplacement: () => (host.isBusy ? 'going back' : undefined),
       readSpace: () => undefined,
       limit: () => (host.resizes += 1),

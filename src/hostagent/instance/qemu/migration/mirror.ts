@@ -1,9 +1,10 @@
-import { createProgressMeter, type ProgressAmount } from '../../../../api/formats/progress.ts';
+import { createProgressMeter } from '../../../../api/formats/progress.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
 import { HostError } from '../../../exec/host-error.ts';
 import { ignoreAlreadyRemoved } from '../change-machine.ts';
 import type { MachineTools } from '../machine-tools.ts';
 import { pollIntervalMs } from './migration.ts';
+import type { ProgressAmount } from '../../../../api/byte-progress.ts';
 
 const cleanupMs = 30_000;
 // The limit of the mirror's in-flight data. The guest's pause begins by waiting for that data.
