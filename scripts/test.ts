@@ -58,7 +58,7 @@ async function main(): Promise<boolean> {
   const interruption = catchInterrupts();
   const seedOf = ({ name }: Run): number => (options.failed ? failedSeeds[name] : undefined) ?? seed;
   const { passed, failed } = await runRounds(remaining, { options, interruption, seedOf, passedRuns });
-  if (options.suite !== 'basic') reportOverdue(selected);
+  if (options.suite === 'long') reportOverdue(selected);
   for (const { name, level } of leftOut) console.log(`\nleft out: ${name} (${level.what})`);
   if (leftOut.length > 0) console.log(`because this process lacks ${missing}`);
   console.log(`\n${passed + passedBefore} passed, ${failed} failed`);

@@ -14,7 +14,7 @@ export interface Level {
   readonly isTimed?: boolean;
   /** `npm test` runs it. `npm run test:full` runs the other levels. */
   readonly isBasic?: boolean;
-  /** `npm run test:full` takes only a share of it (see `rotation.ts`), and `npm run test:long` all. */
+  /** `npm run test:long` runs it, and CI does not. */
   readonly isLong?: boolean;
   /** Creates no namespace, mount or container, and works as any user. */
   readonly isUnprivileged?: boolean;

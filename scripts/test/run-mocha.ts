@@ -104,7 +104,7 @@ export function runMocha(
   return promise;
 }
 
-/** A long run gets three times its recorded duration, so one in CI's share has the usual limit. */
+/** A long run gets three times its recorded duration, and at least the usual limit. */
 export function chooseLimitMinutes(
   { isLong }: Pick<Level, 'isLong'>,
   recordedSeconds: number | undefined,

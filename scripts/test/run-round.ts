@@ -53,8 +53,7 @@ async function runAndRecord(run: Run, round: Round): Promise<Outcome & { readonl
   if (!interruption.stop.aborted) failures.set(name, hasPassed ? undefined : seed);
   if (level.isLong) await passedRuns?.record(name, hasPassed ? outcome.passed : undefined);
   if (hasPassed && options.record) durations.set(name, Math.ceil(seconds));
-  // A record changes the share, and `test:full` has to take the same one when it is repeated.
-  if (hasPassed && files !== undefined && (options.suite !== 'full' || options.record)) {
+  if (hasPassed && files !== undefined) {
     lastPasses.set(name, { at: `${new Date().toISOString().slice(0, 16)}Z`, files });
     if (recordedSeconds === undefined) durations.set(name, Math.ceil(seconds));
   }

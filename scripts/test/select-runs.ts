@@ -1,7 +1,7 @@
 import { UsageError } from '../../src/base/usage-error.ts';
 import { isNamed, type Run } from './plan-runs.ts';
 import type { TestOptions } from './read-options.ts';
-import { chooseShare, fillBudget, sortByUrgency, type Candidate } from './rotation.ts';
+import { fillBudget, sortByUrgency, type Candidate } from './rotation.ts';
 
 export interface Inventory {
   readonly runs: readonly Run[];
@@ -27,7 +27,7 @@ export function selectRuns(request: Request, inventory: Inventory): readonly Run
   return sorted.map(({ run }) => run);
 }
 
-function listRequested({ suite, words, failed }: Request, { runs, describe }: Inventory): readonly Run[] {
+function listRequested({ suite, words, failed }: Request, { runs }: Inventory): readonly Run[] {
   const unknown = words.find((word) => !runs.some((run) => isNamed(run, word)));
   if (unknown !== undefined) {
     const known = [...new Set(runs.map(({ level }) => level.name))].join(', ');
@@ -39,9 +39,8 @@ function listRequested({ suite, words, failed }: Request, { runs, describe }: In
   if (words.length > 0) return runs.filter((run) => words.some((word) => isNamed(run, word)));
   if (failed) return runs;
   if (suite === 'basic') return runs.filter(({ level }) => level.isBasic);
-  const long = runs.filter(({ level }) => level.isLong);
-  if (suite === 'long') return long;
-  return [...runs.filter(({ level }) => !level.isBasic && !level.isLong), ...chooseShare(long.map(describe))];
+  if (suite === 'long') return runs.filter(({ level }) => level.isLong);
+  return runs.filter(({ level }) => !level.isBasic && !level.isLong);
 }
 
 /** A run without a recorded duration counts as slow. */

@@ -25,7 +25,7 @@ function isQuoted({ words, file }: { readonly words: string; readonly file: stri
   return lines.some((line) => line.includes(words) && !/^\s*(?:\/[/*]|\*|import )/.test(line));
 }
 
-/** Whether every run of CI has the file. A share of the long levels does not count. */
+/** Whether CI runs the file. */
 function isAlwaysRun(file: string): boolean {
   const level = levels.find(({ name }) => path.normalize(file).startsWith(`../test/${name}/`));
   // test/smoke/guest.test.ts runs this one.

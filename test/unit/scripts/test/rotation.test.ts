@@ -2,12 +2,7 @@ import assert from 'node:assert/strict';
 
 import type { Level } from '../../../../scripts/test/levels.ts';
 import type { Run } from '../../../../scripts/test/plan-runs.ts';
-import {
-  chooseShare,
-  fillBudget,
-  maxShareSeconds,
-  type Candidate,
-} from '../../../../scripts/test/rotation.ts';
+import { fillBudget, type Candidate } from '../../../../scripts/test/rotation.ts';
 
 const build = (name: string, given: Partial<Candidate> = {}, level: Partial<Level> = {}): Candidate => ({
   run: { name, level: { name: 'long', what: '', timeoutMs: 1, isLong: true, ...level }, files: [] },
@@ -27,7 +22,6 @@ describe('scripts/test/rotation', () => {
       build('changed', { passedAt: '2026-03-01T00:00Z', isChanged: true }),
     ];
     assert.deepEqual(names(fillBudget(candidates, 180, 1)), ['changed', 'never', 'old']);
-    assert.deepEqual(names(chooseShare(candidates.toReversed())), ['changed', 'never']);
   });
 
   it('fills each parallel lane, and skips a test run that would exceed the time budget', () => {
@@ -41,18 +35,8 @@ describe('scripts/test/rotation', () => {
     assert.deepEqual(names(fillBudget([build('a', {}, { isTimed: true }), build('b')], 100, 2)), ['a']);
   });
 
-  it('gives the entire time budget to a new test run of unknown duration', () => {
+  it('counts two minutes for a new test run of unknown duration', () => {
     const added = build('new', { seconds: undefined, passedAt: undefined, isChanged: true });
-    assert.deepEqual(names(chooseShare([build('a'), added])), ['new']);
+    assert.deepEqual(names(fillBudget([build('a'), added], 150, 1)), ['new']);
   });
-
-  for (const [why, candidate] of [
-    ['needs the machine to itself', build('a', {}, { isTimed: true })],
-    ['needs more than the setup installs', build('long/storage/zfs.test.ts')],
-    ['exceeds a share', build('a', { seconds: maxShareSeconds + 1 })],
-  ] as const)
-    it(`leaves a run that ${why} to test:long`, () => {
-      assert.deepEqual(chooseShare([candidate]), []);
-      assert.deepEqual(fillBudget([candidate], 3_600, 2), [candidate.run]);
-    });
 });

@@ -5,9 +5,8 @@ import { root } from '../../../../scripts/root.ts';
 import { levels } from '../../../../scripts/test/levels.ts';
 import { planRuns, type Run } from '../../../../scripts/test/plan-runs.ts';
 import { durations, lastPasses } from '../../../../scripts/test/records.ts';
-import { notInCi } from '../../../../scripts/test/rotation.ts';
 import { selectRuns } from '../../../../scripts/test/select-runs.ts';
-import { listSetupSteps } from '../../../../scripts/test/setup-steps.ts';
+import { extraSetup, listSetupSteps } from '../../../../scripts/test/setup-steps.ts';
 import { weights } from '../../../../scripts/test/weights.ts';
 
 const runs = planRuns(levels, globSync('test/**/*.test.ts', { cwd: root }));
@@ -30,10 +29,10 @@ const select = (request: Partial<Parameters<typeof selectRuns>[0]>) =>
   );
 
 describe('scripts/test/select-runs', () => {
-  it("has each short run and a changed long one in exactly one of CI's two commands", () => {
+  it("has each short run in exactly one of CI's two commands, and no long one", () => {
     assert.deepEqual(
       names([...select({}), ...select({ suite: 'full' })]),
-      names(runs.filter(({ name, level }) => !level.isLong || name === changed)),
+      names(runs.filter(({ level }) => !level.isLong)),
     );
   });
 
@@ -70,7 +69,8 @@ describe('scripts/test/select-runs', () => {
 
   it('has no record, weight or exception for a run that is gone', () => {
     const known = new Set([...runs, ...levels].map(({ name }) => name));
-    const listed = [durations.read(), lastPasses.read(), notInCi, weights].flatMap((one) => Object.keys(one));
+    const listed = [durations.read(), lastPasses.read(), weights].flatMap((one) => Object.keys(one));
+    listed.push(...Object.values(extraSetup).flat());
     assert.deepEqual(
       listed.filter((name) => !known.has(name)),
       [],
