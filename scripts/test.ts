@@ -9,7 +9,7 @@ import { findMissingPrivileges } from '../src/cli/doctor/probe-privileges.ts';
 import { tryCommand } from './lab/run-command.ts';
 import { root } from './root.ts';
 import { levels } from './test/levels.ts';
-import { openPassedRuns, type PassedRuns } from './test/passed-runs.ts';
+import { openPassedRuns, readCleanCommit, type PassedRuns } from './test/passed-runs.ts';
 import { planRuns, type Run } from './test/plan-runs.ts';
 import { readOptions, type TestOptions } from './test/read-options.ts';
 import { digestFiles, durations, failures, lastPasses } from './test/records.ts';
@@ -52,12 +52,19 @@ async function main(): Promise<boolean> {
     const names = new Set(leftOut.map(({ level }) => level.name));
     throw new UsageError(`cannot run ${[...names].join(', ')}: this process lacks ${missing}`);
   }
+  const commit = await readCleanCommit(root);
   if (!listSetupSteps(options.suite, possible).every(runScript)) return false;
 
   const { remaining, passedBefore } = skipPassed(options, possible, passedRuns);
   const interruption = catchInterrupts();
   const seedOf = ({ name }: Run): number => (options.failed ? failedSeeds[name] : undefined) ?? seed;
-  const { passed, failed } = await runRounds(remaining, { options, interruption, seedOf, passedRuns });
+  const { passed, failed } = await runRounds(remaining, {
+    options,
+    interruption,
+    seedOf,
+    passedRuns,
+    commit,
+  });
   if (options.suite === 'long') reportOverdue(selected);
   for (const { name, level } of leftOut) console.log(`\nleft out: ${name} (${level.what})`);
   if (leftOut.length > 0) console.log(`because this process lacks ${missing}`);

@@ -11,6 +11,8 @@ import { openRecordFile } from './record-file.ts';
 export interface LastPass {
   /** In UTC, as ISO 8601. Absent if no pass is on record. */
   readonly at?: string;
+  /** What was tested. Absent if the checkout had uncommitted changes. */
+  readonly commit?: string;
   /** The `digestFiles` of the run when this entry was written. */
   readonly files: string;
 }
@@ -20,7 +22,11 @@ export const durations = openRecordFile<number>('test/durations.json', Number.is
 
 export const lastPasses = openRecordFile<LastPass>(
   'test/last-passes.json',
-  (pass) => isJsonObject(pass) && typeof pass['files'] === 'string' && typeof (pass['at'] ?? '') === 'string',
+  (pass) =>
+    isJsonObject(pass) &&
+    typeof pass['files'] === 'string' &&
+    typeof (pass['at'] ?? '') === 'string' &&
+    typeof (pass['commit'] ?? '') === 'string',
 );
 
 /** The seed of each run whose last attempt in this checkout failed. */

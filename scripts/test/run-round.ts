@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 
-import type { PassedRuns } from './passed-runs.ts';
+import { root } from '../root.ts';
+import { readCleanCommit, type PassedRuns } from './passed-runs.ts';
 import type { Run } from './plan-runs.ts';
 import type { TestOptions } from './read-options.ts';
 import { digestFiles, durations, failures, lastPasses } from './records.ts';
@@ -13,6 +14,8 @@ export interface Round {
   readonly interruption: Interruption;
   readonly seedOf: (run: Run) => number;
   readonly passedRuns: PassedRuns | undefined;
+  /** The commit from which the bundles were built, unless the checkout had other changes. */
+  readonly commit: string | undefined;
 }
 
 /** Runs each run once, and prints and records its outcome. A failure is never retried, because it may be a race in the product. */
@@ -54,7 +57,10 @@ async function runAndRecord(run: Run, round: Round): Promise<Outcome & { readonl
   if (level.isLong) await passedRuns?.record(name, hasPassed ? outcome.passed : undefined);
   if (hasPassed && options.record) durations.set(name, Math.ceil(seconds));
   if (hasPassed && files !== undefined) {
-    lastPasses.set(name, { at: `${new Date().toISOString().slice(0, 16)}Z`, files });
+    // Tests load files while they run, so an edit in the meantime leaves it open what was tested.
+    const commit = (await readCleanCommit(root)) === round.commit ? round.commit : undefined;
+    const at = `${new Date().toISOString().slice(0, 16)}Z`;
+    lastPasses.set(name, { at, ...(commit !== undefined && { commit }), files });
     if (recordedSeconds === undefined) durations.set(name, Math.ceil(seconds));
   }
   return { ...outcome, seconds };

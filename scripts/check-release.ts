@@ -1,0 +1,62 @@
+// `npm run check:release`: lists the long runs that have to pass before HEAD may be released.
+import { execFileSync } from 'node:child_process';
+import { globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+import { describeError } from '../src/base/describe-error.ts';
+import { readFlags } from './read-flags.ts';
+import { root } from './root.ts';
+import { evaluatePass } from './test/evaluate-pass.ts';
+import { levels } from './test/levels.ts';
+import { readCleanCommit } from './test/passed-runs.ts';
+import { planRuns } from './test/plan-runs.ts';
+import { durations, lastPasses } from './test/records.ts';
+
+function readGitLines(...args: readonly string[]): readonly string[] {
+  const output = execFileSync('git', ['-C', root, '-c', 'core.quotePath=false', ...args], {
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'pipe'],
+    timeout: 60_000,
+  });
+  return output.split('\n').filter((line) => line !== '');
+}
+
+/** Returns whether HEAD may be released. */
+async function main(): Promise<boolean> {
+  const head = await readCleanCommit(root);
+  if (head === undefined) throw new Error('it needs a Git checkout without uncommitted changes');
+  const previous = readFileSync(path.join(root, 'packaging', 'previous-release'), 'utf8').trim();
+  const commits = new Set(readGitLines('rev-list', `${previous}..${head}`));
+  const changes = new Map<string, readonly string[]>();
+  const listChangedSince = (commit: string): readonly string[] => {
+    const files = changes.get(commit) ?? readGitLines('diff', '--name-only', '--no-renames', commit, head);
+    changes.set(commit, files);
+    return files;
+  };
+  const passes = lastPasses.read();
+  const seconds = durations.read();
+  const runs = planRuns(levels, globSync('test/**/*.test.ts', { cwd: root })).filter(
+    ({ level }) => level.isLong,
+  );
+  const due = runs.flatMap((run) => {
+    const why = evaluatePass(run, passes[run.name], { commits, listChangedSince });
+    return why === undefined ? [] : [{ name: run.name, why }];
+  });
+  for (const { name, why } of due) console.log(`${name}: ${why}`);
+  const hours = due.reduce((sum, { name }) => sum + (seconds[name] ?? 0), 0) / 3_600;
+  const subject = head.slice(0, 8);
+  console.log(
+    due.length === 0
+      ? `${subject} may be released: all ${runs.length} long runs have passed`
+      : `\n${subject} may not be released: ${due.length} of ${runs.length} long runs are due, and take ${hours.toFixed(1)} hours one after the other`,
+  );
+  return due.length === 0;
+}
+
+readFlags({});
+try {
+  process.exitCode = (await main()) ? 0 : 1;
+} catch (error) {
+  console.error(`check:release: ${describeError(error)}`);
+  process.exitCode = 2;
+}

@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+
+import { root } from '../../../../scripts/root.ts';
+import { narrowAreas } from '../../../../scripts/test/covered-code.ts';
+import { evaluatePass } from '../../../../scripts/test/evaluate-pass.ts';
+
+const run = { name: 'long/storage/lvm.test.ts', files: ['test/long/storage/lvm.test.ts'] };
+const pass = { at: '2026-02-01T00:00Z', commit: 'a'.repeat(40), files: 'digest' };
+const after = (...changed: string[]) => ({
+  commits: new Set([pass.commit]),
+  listChangedSince: () => changed,
+});
+
+describe('scripts/test/evaluate-pass', () => {
+  it('counts a pass after changes that the run does not cover', () => {
+    const others = [
+      'test/slow/waits.test.ts',
+      'test/last-passes.json',
+      'CHANGELOG.md',
+      'docs/how-to/moving.md',
+      'web/main.tsx',
+      'src/hostagent/storage/zfs/zfs-driver.ts',
+    ];
+    assert.equal(evaluatePass(run, pass, after(...others)), undefined);
+  });
+
+  for (const file of [
+    'test/long/storage/lvm.test.ts',
+    'test/guest/lvm.ts',
+    'src/new/module.ts',
+    'native/shared/host-path.c',
+    'crds/instance.yaml',
+    'package-lock.json',
+  ])
+    it(`does not count a pass after a change of ${file}`, () => {
+      assert.equal(evaluatePass(run, pass, after(file)), `changed since its pass at aaaaaaaa: ${file}`);
+    });
+
+  for (const [what, given, why] of [
+    ['a run without a record', undefined, /no pass is on record/],
+    ['a record without a time', { files: 'digest' }, /no pass is on record/],
+    ['a pass with uncommitted changes', { at: pass.at, files: 'digest' }, /names no commit/],
+    [
+      'a pass before the previous release, or on another branch',
+      { ...pass, commit: 'b'.repeat(40) },
+      /not a commit of this release/,
+    ],
+  ] as const)
+    it(`lists ${what}`, () => assert.match(evaluatePass(run, given, after()) ?? '', why));
+
+  it('narrows only paths that exist', () => {
+    const gone = narrowAreas.flatMap(([paths]) => paths).filter((one) => !existsSync(path.join(root, one)));
+    assert.deepEqual(gone, []);
+  });
+});
