@@ -19,6 +19,7 @@ import { runRound, type Round } from './test/run-round.ts';
 import { readSeed } from './test/seed.ts';
 import { selectRuns } from './test/select-runs.ts';
 import { listSetupSteps } from './test/setup-steps.ts';
+import { findLasting, listMountsAndLoopDevices } from './test/leftovers.ts';
 
 const allRuns = planRuns(levels, globSync('test/**/*.test.ts', { cwd: root }));
 
@@ -143,6 +144,7 @@ function catchInterrupts(): Interruption {
 async function runRounds(runs: readonly Run[], round: Round): Promise<Tally> {
   const { rounds } = round.options;
   const tally = { passed: 0, failed: 0 };
+  const before = listMountsAndLoopDevices();
   for (let number = 1; number <= rounds && tally.failed === 0 && !round.interruption.stop.aborted; number++) {
     if (rounds > 1) console.log(`\ntest: round ${number} of at most ${rounds}`);
     for (const [run, { passed, failed, output }] of await runRound(runs, round)) {
@@ -154,7 +156,10 @@ async function runRounds(runs: readonly Run[], round: Round): Promise<Tally> {
     }
   }
   if (tally.failed > 0) console.log('\nTo repeat the runs that failed: npm test -- --failed');
-  return tally;
+  if (!runs.some(({ level }) => level.isLong)) return tally;
+  const left = await findLasting(() => listMountsAndLoopDevices().filter((one) => !before.includes(one)));
+  if (left.length > 0) console.log(`\nfailed: these runs have left behind:\n${left.join('\n')}`);
+  return { ...tally, failed: tally.failed + Math.min(1, left.length) };
 }
 
 /** A run that is longer than every budget would otherwise wait unnoticed. */

@@ -7,6 +7,7 @@ import { root } from '../root.ts';
 import { buildEnvironment } from './build-environment.ts';
 import type { Level } from './levels.ts';
 import type { Run } from './plan-runs.ts';
+import { runVariable } from './leftovers.ts';
 
 const c8 = path.join(root, 'node_modules', 'c8', 'bin', 'c8.js');
 const leastCoveredPercent = 90;
@@ -51,10 +52,17 @@ export interface Interruption {
   readonly kill: AbortSignal;
 }
 
+interface RunOptions {
+  readonly seed: number;
+  readonly recordedSeconds: number | undefined;
+  /** The value of `runVariable`. */
+  readonly mark?: string;
+}
+
 /** Runs the files in a process of their own. A run that is interrupted has failed. */
 export function runMocha(
   { name, level, files }: Run,
-  { seed, recordedSeconds }: { readonly seed: number; readonly recordedSeconds: number | undefined },
+  { seed, recordedSeconds, mark }: RunOptions,
   { stop, kill }: Interruption,
 ): Promise<Outcome> {
   const options = ['--timeout', String(level.timeoutMs), '--reporter', 'test/support/reporter.ts'];
@@ -62,7 +70,7 @@ export function runMocha(
   const command = [process.execPath, ...coverageOf(level), mocha, ...options, ...files];
   const child = spawn('env', [...(launcher ?? []), ...command], {
     cwd: root,
-    env: buildEnvironment(level, seed),
+    env: { ...buildEnvironment(level, seed), [runVariable]: mark },
     stdio: ['ignore', 'pipe', 'pipe'],
     // Ctrl-C would otherwise kill it before it has removed its daemons, namespaces and mounts.
     detached: true,

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 
 import { root } from '../root.ts';
@@ -8,6 +9,7 @@ import { digestFiles, durations, failures, lastPasses } from './records.ts';
 import { runByWeight } from './run-by-weight.ts';
 import { runMocha, type Interruption, type Outcome } from './run-mocha.ts';
 import { weigh, weightPerCpu } from './weights.ts';
+import { findLasting, listProcessesOf } from './leftovers.ts';
 
 export interface Round {
   readonly options: TestOptions;
@@ -41,6 +43,12 @@ export async function runRound(runs: readonly Run[], round: Round): Promise<Read
   return outcomes;
 }
 
+function withLeftovers(outcome: Outcome, left: readonly string[]): Outcome {
+  if (left.length === 0) return outcome;
+  const output = `${outcome.output}\ntest: this run has left behind:\n${left.join('\n')}\n`;
+  return { ...outcome, output, failed: outcome.failed + 1 };
+}
+
 async function runAndRecord(run: Run, round: Round): Promise<Outcome & { readonly seconds: number }> {
   const { options, interruption, passedRuns } = round;
   const { name, level } = run;
@@ -50,8 +58,10 @@ async function runAndRecord(run: Run, round: Round): Promise<Outcome & { readonl
   const files = level.isLong ? digestFiles(run) : undefined;
   console.log(`test: started ${name}`);
   const startedMs = performance.now();
-  const outcome = await runMocha(run, { seed, recordedSeconds }, interruption);
+  const mark = randomUUID();
+  const ended = await runMocha(run, { seed, recordedSeconds, mark }, interruption);
   const seconds = (performance.now() - startedMs) / 1000;
+  const outcome = level.isLong ? withLeftovers(ended, await findLasting(() => listProcessesOf(mark))) : ended;
   const hasPassed = outcome.failed === 0;
   if (!interruption.stop.aborted) failures.set(name, hasPassed ? undefined : seed);
   if (level.isLong) await passedRuns?.record(name, hasPassed ? outcome.passed : undefined);

@@ -1,0 +1,51 @@
+// Finds what tests have left on this machine.
+import { globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** A run gives its processes this variable, with a value of its own. They inherit it, also where they daemonize. */
+export const runVariable = 'MUSTER_TEST_RUN';
+
+/** The kernel releases a loop device, and a daemon exits, a moment after its last user. */
+const graceMs = 15_000;
+
+/** A process or a device may go away at any moment. */
+function readIfPresent(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    return '';
+  }
+}
+
+export function listProcessesOf(mark: string): readonly string[] {
+  return globSync('/proc/[0-9]*')
+    .filter((one) => readIfPresent(`${one}/environ`).split('\0').includes(`${runVariable}=${mark}`))
+    .map(
+      (one) =>
+        `process ${path.basename(one)}: ${readIfPresent(`${one}/cmdline`).replaceAll('\0', ' ').slice(0, 200)}`,
+    );
+}
+
+/** These do not say which run made them. Network namespaces are among the mounts. */
+export function listMountsAndLoopDevices(): readonly string[] {
+  const mounts = readIfPresent('/proc/self/mounts')
+    .split('\n')
+    .map((line) => line.split(' ')[1] ?? '')
+    .filter((place) => /^\/(?:(?:var\/)?tmp|run\/netns)\//.test(place));
+  const files = globSync('/sys/block/loop*/loop/backing_file').map((one) => readIfPresent(one).trim());
+  return [...mounts.map((place) => `mount ${place}`), ...files.map((file) => `loop device on ${file}`)];
+}
+
+/** Returns what `list` still finds after a grace period. */
+export async function findLasting(
+  list: () => readonly string[],
+  limitMs = graceMs,
+): Promise<readonly string[]> {
+  const endMs = performance.now() + limitMs;
+  for (;;) {
+    const found = list();
+    if (found.length === 0 || performance.now() > endMs) return found;
+    await sleep(250);
+  }
+}
