@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
-import { readdir } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 
+import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { images } from '../../src/api/generated/resources.ts';
 import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { joinWithKey } from '../support/clusters/pre-shared-keys.ts';
 import { eventually } from '../support/eventually.ts';
+import { startWebServer } from '../support/servers/web-server.ts';
 import { applyImage } from '../support/workloads/instances.ts';
 
 describe('smoke: copies of an image', function () {
@@ -56,5 +59,34 @@ describe('smoke: copies of an image', function () {
   it('removes all replicas with the image', async () => {
     await muster('image delete busybox');
     await waitForCopies(0);
+  });
+
+  it('has the bytes of a download in the status, for as long as it runs', async () => {
+    const { lab } = cluster();
+    const file = await readFile(path.join(lab.member(1).dataDirectory, 'import/default/busybox.tar.xz'));
+    const done = 100_000;
+    const released = Promise.withResolvers<void>();
+    await using server = await startWebServer(
+      (_request, response) => {
+        response.writeHead(200, { 'content-length': file.length }).write(file.subarray(0, done));
+        void released.promise.then(() => response.end(file.subarray(done)));
+      },
+      undefined,
+      `${describeNetwork(lab.spec)}.1`,
+    );
+    const listProgress = async () =>
+      ((await cluster().get(images, 'held')).status?.members ?? []).flatMap((one) => one.byteProgress ?? []);
+    const apply = (kind: string, name: string, spec: object) =>
+      cluster().apply({ apiVersion: 'muster.dev/v1alpha1', kind, metadata: { name }, spec });
+    const digest = `sha256:${createHash('sha256').update(file).digest('hex')}`;
+    // Without a remote, members fetch nothing from a private address.
+    await apply('ImageRemote', 'ours', { url: server.url });
+    await apply('Image', 'held', { source: { url: `${server.url}/held.tar.xz` }, digest });
+    await eventually('the bytes so far', 60_000, async () => {
+      assert.deepEqual(await listProgress(), [{ done, total: file.length }]);
+    });
+    released.resolve();
+    await waitForCopies(4);
+    assert.deepEqual(await listProgress(), []);
   });
 });
