@@ -123,7 +123,7 @@ describe('hostagent/image', () => {
 
   it('refuses a template that is a link, and reads one that is a file', async () => {
     const tree = join(directory, 'linked');
-    mkdirSync(join(tree, 'templates'), { recursive: true });
+    for (const name of ['rootfs', 'templates']) mkdirSync(join(tree, name), { recursive: true });
     symlinkSync('/etc/passwd', join(tree, 'templates', 'link.tpl'));
     writeFileSync(join(tree, 'templates', 'file.tpl'), 'text');
     const add = (template: string) => {
