@@ -24,7 +24,7 @@ static bool has_room(const struct tar_writer *writer)
 	return writer->record_bytes <= writer->capacity - 3 * TAR_BLOCK;
 }
 
-static void append(struct tar_writer *writer, const void *bytes, size_t length)
+static void add_bytes(struct tar_writer *writer, const void *bytes, size_t length)
 {
 	size_t offset = TAR_BLOCK + writer->record_bytes;
 	writer->record_bytes += length;
@@ -39,11 +39,11 @@ void tar_add_record(struct tar_writer *writer, const char *key, const void *valu
 	size_t rest = strlen(key) + length + 3;
 	size_t guess = rest + sprintf(digits, "%zu", rest);
 	size_t whole = rest + sprintf(digits, "%zu", guess);
-	append(writer, digits, sprintf(digits, "%zu ", whole));
-	append(writer, key, strlen(key));
-	append(writer, "=", 1);
-	append(writer, value, length);
-	append(writer, "\n", 1);
+	add_bytes(writer, digits, sprintf(digits, "%zu ", whole));
+	add_bytes(writer, key, strlen(key));
+	add_bytes(writer, "=", 1);
+	add_bytes(writer, value, length);
+	add_bytes(writer, "\n", 1);
 }
 
 void tar_add_number(struct tar_writer *writer, const char *key, int64_t value)

@@ -26,7 +26,7 @@ export const harnesses: readonly Harness[] = [
     seeds: tarSeeds,
     maxBytes: 8192,
     shortRuns: 1000,
-    reaches: ['read_records', 'unpack_file', 'skip', 'pack_link', 'add_record'],
+    reaches: ['read_records', 'unpack_file', 'skip', 'pack_link', 'tar_add_record'],
   },
   {
     name: 'blocks',
