@@ -50,7 +50,7 @@ export function replaceRegion(page: string, name: string, text: string): string 
 /** Rows in which Muster is not clearly ahead, and which no paragraph names in bold. */
 export function findUnexplained(page: string, rows: readonly Row[]): readonly string[] {
   const text = page.toLowerCase().replaceAll('.**', '**');
-  return findNotAhead(rows).filter((what) => !text.includes(`**${what}**`));
+  return findNotAhead(rows).filter((what) => !text.includes(`**${what.toLowerCase()}**`));
 }
 
 function findNotAhead(rows: readonly Row[]): readonly string[] {
