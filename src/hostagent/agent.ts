@@ -1,4 +1,4 @@
-import { hasFeature } from '../api/cluster/features.ts';
+import { hasFeature, lacksBaseLevel } from '../api/cluster/features.ts';
 import type { Instance } from '../api/generated/instance.ts';
 import { clusterName } from '../api/names.ts';
 import { raceWithAbort } from '../base/race-with-abort.ts';
@@ -42,6 +42,10 @@ export async function runHostAgent(given: HostAgentDeps, signal: AbortSignal): P
   await raceWithAbort(Promise.all(needed.map(({ synced }) => synced)), signal).catch(() => undefined);
   // Wait for the TrashItems too. Otherwise their disks would be taken for strays, or be erased with the rest of a
   // deleted instance.
+  if (lacksBaseLevel(clusters.get(clusterName)?.status)) {
+    const message = 'the host agent waits for a leader of release 0.4.0 or later; upgrade the other members';
+    deps.logger.warn({ member: deps.memberName }, message);
+  }
   await raceWithAbort(informers.trash.synced, signal).catch(() => undefined);
   await deps.onSynced?.();
   if (signal.aborted) return;

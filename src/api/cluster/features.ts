@@ -1,5 +1,5 @@
 // The one way to ask whether something may be stored or sent that an earlier release cannot read.
-import { describeMissingLevel } from './feature-level.ts';
+import { baseLevel, describeMissingLevel } from './feature-level.ts';
 
 /** The summaries are shown to users while their cluster is below the level. */
 const features = {
@@ -13,7 +13,10 @@ const features = {
     level: 6,
     summary: 'snapshots, copies, exports and rollbacks of an instance with its volumes',
   },
-  byteProgress: { level: 7, summary: 'the bytes of a copy in the status of instances and volumes' },
+  byteProgress: {
+    level: 7,
+    summary: 'the bytes of a copy in the status of instances, volumes and operations',
+  },
   memberStates: { level: 7, summary: 'the member states Pending and Unreachable' },
   passiveStatus: { level: 7, summary: 'observedGeneration of Identities and ImageRemotes' },
   severalRepositories: { level: 7, summary: "spreading a schedule's disks over several restic repositories" },
@@ -34,6 +37,11 @@ export function hasFeature(source: LevelSource, feature: Feature): boolean {
 /** For a refusal, or a default that stays: false while the level is unknown, because a new cluster has all features. */
 export function lacksFeature(source: LevelSource, feature: Feature): boolean {
   return source?.featureLevel !== undefined && !hasFeature(source, feature);
+}
+
+/** Whether the cluster is still led by a release that this one does not work beside. */
+export function lacksBaseLevel(source: LevelSource): boolean {
+  return (source?.featureLevel ?? baseLevel) < baseLevel;
 }
 
 /** Completes "that …". */
