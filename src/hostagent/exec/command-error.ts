@@ -10,7 +10,8 @@ import {
 import { HostError, type FailedCommand, type HostErrorCode } from './host-error.ts';
 
 const lastLinesChars = 400;
-const noSpace = /No space left on device|Disk quota exceeded/;
+/** The C library's text for ENOSPC and EDQUOT, and that of ZFS. The programs in a pipeline have no exit code for them. */
+const noSpace = /No space left on device|(?:Disk|space) quota exceeded/;
 export const hungDeviceMessage = 'it is waiting for a disk or device that does not respond';
 
 /** Returns undefined if the command succeeded. */
@@ -28,7 +29,11 @@ export function toCommandError(
   const said = summarizeStderr(stderrTail);
   const hangs = isStuck ? `, and cannot be killed: ${hungDeviceMessage}` : '';
   const doing = `running ${basename(command.program)} ${what}${hangs}${said === '' ? '' : `: ${said}`}`;
-  return new HostError(noSpace.test(stderrTail) ? 'NoSpace' : code, doing, { failed });
+  return new HostError(isOutOfSpace(stderrTail) ? 'NoSpace' : code, doing, { failed });
+}
+
+export function isOutOfSpace(stderrTail: string): boolean {
+  return noSpace.test(stderrTail);
 }
 
 function explain(command: Command, ending: CommandExit): readonly [HostErrorCode, string] {

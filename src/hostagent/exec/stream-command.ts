@@ -3,7 +3,7 @@ import { pipeline } from 'node:stream/promises';
 import { triggerGcForChunk } from '../../base/trigger-gc-for-chunk.ts';
 import { splitLines } from '../../base/split-lines.ts';
 import type { Command } from './command.ts';
-import { summarizeStderr } from './command-error.ts';
+import { isOutOfSpace, summarizeStderr } from './command-error.ts';
 import { HostError } from './host-error.ts';
 import type { Session, SessionRunner } from './session.ts';
 
@@ -91,7 +91,7 @@ async function start(
   const ended = Promise.all([session.ended, readTail(session.stderr)]).then(
     ([exitCode, complaint]) => {
       if (exitCode === 0 || tolerated.includes(exitCode)) return undefined;
-      const code = /No space left|quota exceeded/.test(complaint) ? 'NoSpace' : 'CommandFailed';
+      const code = isOutOfSpace(complaint) ? 'NoSpace' : 'CommandFailed';
       const said = code === 'NoSpace' ? summarizeStderr(complaint) : complaint;
       const failed = { command: program, stderrTail: complaint, exitCode };
       return new HostError(code, `${doing}: ${said || `${program} exited with ${exitCode}`}`, { failed });
