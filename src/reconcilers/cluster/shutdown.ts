@@ -158,20 +158,24 @@ function awaitHosts(current: Shutdown, step: HostStep, isLate: boolean, facts: S
   const busy = hosts.find((member) => isOnline(member) && reportOf(member) === undefined);
   if (busy !== undefined && !isLate)
     return { ...current, message: `waiting for member ${busy.metadata.name} to ${step.action}` };
+  const offline = hosts
+    .filter((member) => reportOf(member) === undefined && member.status?.id !== undefined)
+    .filter((member) => !isOnline(member) && member.spec.evacuated !== true)
+    .map(({ metadata }) => metadata.name);
   const problems = hosts.flatMap((member) => {
     const { name } = member.metadata;
     const report = reportOf(member);
     if (report?.failed === true) return `member ${name} failed to ${step.action}: see its log`;
     if (report !== undefined || member.status?.id === undefined) return [];
     if (isOnline(member)) return `member ${name} did not ${step.action} in time`;
-    return member.spec.evacuated === true ? [] : describeOffline(name);
+    return offline.includes(name) ? describeOffline(name) : [];
   });
   for (const link of facts.members.flatMap((member) => reportOf(member)?.armedLinks ?? []))
     problems.push(
       `cluster ${link} has not confirmed the shutdown, and may take over; remove spec.failover from its link`,
     );
   // Drop members that went offline, so that their return does not end the shutdown while the hosts are being powered off.
-  const members = current.members?.filter((name) => !problems.includes(describeOffline(name)));
+  const members = current.members?.filter((name) => !offline.includes(name));
   return enter({ ...current, members }, step.next, problems, facts);
 }
 
