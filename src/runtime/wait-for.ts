@@ -10,7 +10,7 @@ export type WaitCheck<T> = (object: T) => Promise<string | true> | string | true
 export interface WaitOptions<T> {
   /** How long `check` may return the same text. The default is two minutes. */
   readonly stallMs?: number | ((object: T) => number | undefined) | undefined;
-  /** The limit of the whole wait. The default is none. */
+  /** The limit of the whole wait, apart from the retries of its first read during an election. The default is none. */
   readonly totalMs?: number | undefined;
   /** The caller's version of the object may be outdated, so only a fresh one is checked. */
   readonly rereads?: boolean;

@@ -17,7 +17,7 @@ import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { uploadDisk } from '../../restore/apply/stage-disk.ts';
 import { retryDuringElection } from '../../runtime/retry-during-election.ts';
-import { watchUntil } from '../../runtime/watch-until.ts';
+import { waitUntil, type WaitCheck } from '../../runtime/wait-for.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { noteOnInterrupt } from '../shared/interrupt-note.ts';
 import { openQuietProgress } from '../shared/progress-line.ts';
@@ -48,10 +48,11 @@ export async function requestRestore(
 /** Prints the progress and uploads what the status asks for. Returns the finished restore. `sources` has the content of each of `spec.items`. */
 export async function followRestore(
   connection: ClusterConnection,
-  { metadata, spec }: BackupRestore,
+  restore: BackupRestore,
   backup: OpenedBackup,
   sources: readonly BackupItem[] = [],
 ): Promise<BackupRestore> {
+  const { metadata, spec } = restore;
   using stack = new DisposableStack();
   const { signal } = stack.adopt(new AbortController(), (one) => one.abort());
   stack.use(
@@ -76,8 +77,7 @@ export async function followRestore(
     sent.add(name);
     void uploadItem({ ...connection, signal }, { namespace, name }, backup, item);
   };
-  return await watchUntil(connection, backupRestores, metadata, (seen) => {
-    if (seen === undefined) throw new Error(`the restore was cancelled: ${metadata.name} was deleted`);
+  const follow: WaitCheck<BackupRestore> = (seen) => {
     for (const [index, item] of (spec.items ?? []).entries()) {
       const { state = '', message, image, since = '' } = seen.status?.items?.[index] ?? {};
       // An Absent item with a message was skipped, because another object has taken its place.
@@ -86,12 +86,17 @@ export async function followRestore(
         print([nameSubject(item), result].join(' ').trim() + (message ? `: ${message}` : ''));
       if (state === 'AwaitingUpload') send(sources[index]?.uid, image);
     }
-    if (isRestoreFinished(seen)) return seen;
+    if (isRestoreFinished(seen)) return true;
     const { message = '' } = findCondition(seen.status, readyCondition) ?? {};
     if (seen.status?.reading !== undefined) progress.show(message, seen.status.byteProgress);
-    if (spec.of && /^(?:overwriting|stopping|undoing|unpacking)/.test(message)) print(message);
+    else if (spec.of && seen.status?.restored !== undefined) print(message);
     send(seen.status?.upload?.uid, seen.status?.upload?.image);
-    return undefined;
+    return message;
+  };
+  return await waitUntil(connection, backupRestores, restore, follow, {
+    stallMs: Infinity,
+    rereads: true,
+    explainDeletion: () => new Error(`the restore was cancelled: ${metadata.name} was deleted`),
   });
 }
 

@@ -10,7 +10,7 @@ import {
   type RemoteImageRef,
 } from '../../api/image/remote-image-ref.ts';
 import { readyCondition } from '../../api/report-condition.ts';
-import { watchUntil } from '../../runtime/watch-until.ts';
+import { waitUntil, type WaitCheck } from '../../runtime/wait-for.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { createObject } from '../shared/create-object.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
@@ -55,13 +55,11 @@ export async function requireRemoteImage(
 /** Waits until instances can be created from the image, and shows the progress. */
 export async function waitForImage(connection: Connection, image: Image): Promise<Image> {
   if (isTrue(image.status, readyCondition)) return image;
-  const { name, uid } = image.metadata;
+  const { name } = image.metadata;
   const source = formatImageSource(image);
   using line = openProgressLine();
-  return await watchUntil(connection, images, image.metadata, (seen) => {
-    if (seen === undefined || seen.metadata.uid !== uid)
-      throw new Error(`image "${name}" was deleted during the import`);
-    if (isTrue(seen.status, readyCondition)) return seen;
+  const check: WaitCheck<Image> = (seen) => {
+    if (isTrue(seen.status, readyCondition)) return true;
     const { message = '', reason } = findCondition(seen.status, readyCondition) ?? {};
     if (isTrue(seen.status, 'Stalled')) {
       const retry = message.endsWith(permanentFailureNote) ? '' : 'it will be retried; ';
@@ -70,6 +68,11 @@ export async function waitForImage(connection: Connection, image: Image): Promis
     }
     const bytes = seen.status?.members?.find((copy) => copy.byteProgress !== undefined)?.byteProgress;
     if (reason === 'NotImported') line.show(message, bytes);
-    return undefined;
+    return message;
+  };
+  return await waitUntil(connection, images, image, check, {
+    stallMs: Infinity,
+    rereads: true,
+    explainDeletion: () => new Error(`image "${name}" was deleted during the import`),
   });
 }

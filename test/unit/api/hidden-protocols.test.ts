@@ -29,7 +29,6 @@ describe('code that reads the text of a message', () => {
       'apiserver/cel/rules/check-rules.ts',
       'apiserver/cel/rules/run-rules.ts',
       'cli/adopt/adopt-group.ts',
-      'cli/backup/follow-restore.ts',
       'cli/cluster/rotate-authority.ts',
       'cli/image/fetch-image.ts',
       'cli/instance/file.ts',

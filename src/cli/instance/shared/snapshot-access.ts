@@ -7,7 +7,7 @@ import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { selectSnapshots, shortNameOf } from '../../../api/storage/snapshot-names.ts';
 import { describeSnapshotSource } from '../../../api/storage/snapshot-source.ts';
 import { formatTable } from '../../../base/format-table.ts';
-import { watchUntil } from '../../../runtime/watch-until.ts';
+import { waitUntil, type WaitCheck } from '../../../runtime/wait-for.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { noteWorkContinuesOnInterrupt } from '../../shared/interrupt-note.ts';
 import { isWorthShowing, openProgressLine } from '../../shared/progress-line.ts';
@@ -51,20 +51,24 @@ export async function waitForSnapshot(
   connection: Pick<ClusterConnection, 'clusterApi' | 'signal'>,
   created: Snapshot,
 ): Promise<Snapshot> {
-  const { name, uid } = created.metadata;
+  const { name } = created.metadata;
   const startMs = performance.now();
   using _ = noteWorkContinuesOnInterrupt(
     'the snapshot',
     `kubectl delete snapshot -n ${created.metadata.namespace ?? ''} ${name}`,
   );
   using line = openProgressLine();
-  return await watchUntil(connection, snapshots, created.metadata, (seen) => {
-    if (seen === undefined || seen.metadata.uid !== uid)
-      throw new Error(`${name} was deleted while this command waited for it`);
-    if (isTrue(seen.status, 'Ready')) return seen;
-    if (isTrue(seen.status, 'Stalled')) throw new Error(`${name}: ${explainSnapshot(seen)}`);
-    if (isWorthShowing(performance.now() - startMs)) line.show(`${name}: ${explainSnapshot(seen)}`);
-    return undefined;
+  const check: WaitCheck<Snapshot> = (seen) => {
+    if (isTrue(seen.status, 'Ready')) return true;
+    const state = `${name}: ${explainSnapshot(seen)}`;
+    if (isTrue(seen.status, 'Stalled')) throw new Error(state);
+    if (isWorthShowing(performance.now() - startMs)) line.show(state);
+    return state;
+  };
+  return await waitUntil(connection, snapshots, created, check, {
+    stallMs: Infinity,
+    rereads: true,
+    explainDeletion: () => new Error(`${name} was deleted while this command waited for it`),
   });
 }
 
