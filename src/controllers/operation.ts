@@ -1,7 +1,8 @@
+import { hasFeature } from '../api/cluster/features.ts';
 import type { Operation, OperationStatusRequester } from '../api/generated/operation.ts';
 import { operations as resource } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { controllerComponent, operationFinalizer } from '../api/names.ts';
+import { clusterName, controllerComponent, operationFinalizer } from '../api/names.ts';
 import { keyOf, parseKey } from '../api/resource.ts';
 import { nowLowerBound } from '../base/clock.ts';
 import { advanceOperation, hasFinished } from '../operations/advance-operation.ts';
@@ -52,11 +53,12 @@ export function createOperationController(informers: ControllerInformers, tools:
     name: resource.plural,
     workers: 8,
     keys,
-    handle: (key, signal) => reconcile(tools, key, signal),
+    handle: (key, signal) => reconcile(informers, tools, key, signal),
   });
 }
 
 async function reconcile(
+  { clusters }: ControllerInformers,
   tools: OperationTools,
   key: string,
   signal: AbortSignal,
@@ -74,6 +76,7 @@ async function reconcile(
   const status = await advanceOperation({ own: clusterApi, requester }, stored, clock.now(), signal).finally(
     () => requester.close(),
   );
+  if (!hasFeature(clusters.get(clusterName)?.status, 'byteProgress')) delete status.byteProgress;
   const written = await commit(
     clusterApi,
     { resource, stored, draft: { ...stored, status }, fieldManager: controllerComponent },

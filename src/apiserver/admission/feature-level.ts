@@ -59,6 +59,7 @@ export const gatedFields: readonly GatedField[] = [
   [7, instances, 'status', 'byteProgress'],
   [7, instances, 'status', 'move', 'byteProgress'],
   [7, storageVolumes, 'status', 'byteProgress'],
+  [7, operations, 'status', 'byteProgress'],
   [7, restrictions, 'spec', 'standby'],
   [7, restrictions, 'spec', 'standbyEverySeconds'],
   [7, operations, 'spec', 'action', /^(Move|Rename)$/],

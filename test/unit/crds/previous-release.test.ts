@@ -29,7 +29,6 @@ const harmless: Readonly<Record<string, string>> = {
   'BackupRestore.status.byteProgress': 'it only repeats a message',
   'BackupSchedule.status.running.byteProgress': 'it only repeats a message',
   'Image.status.members.*.byteProgress': 'it only repeats a message',
-  'Operation.status.byteProgress': 'it only repeats a message',
   'GitRepository.status.contested': 'only a report, which nothing acts on',
   'GitRepository.status.unhealthy': 'only a report, which nothing acts on',
   'GitRepository.status.leftOverReasons': 'it only explains status.leftOver',
