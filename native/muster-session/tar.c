@@ -48,7 +48,8 @@ static bool write_entry(char type, const char *name, const char *link, const str
 	if (size > MOST_OCTAL)
 		tar_add_number(&writer, "size", size);
 	tar_set_owner(&writer, found->st_mode, found->st_uid, found->st_gid);
-	tar_set_mtime(&writer, found->st_mtime & MOST_OCTAL, 0);
+	int64_t seconds = found->st_mtime < 0 ? 0 : found->st_mtime;
+	tar_set_mtime(&writer, seconds > MOST_OCTAL ? MOST_OCTAL : seconds, 0);
 	size_t length = tar_finish(&writer, size & MOST_OCTAL);
 	errno = ENAMETOOLONG;
 	return length > 0 && write_all(1, bytes, length);
