@@ -13,8 +13,11 @@ function readFiles(patterns: string[], exclude: string[] = []): readonly SourceF
 }
 
 const unknown = findUnknownNames(
-  readFiles(['{src,web,scripts,bench,test}/**/*.{ts,tsx}'], ['**/generated/**', 'test/fixtures/**']),
-  readFiles(['src/api/generated/*.ts', 'native/**/*.{c,h}', 'packaging/**/*.service']),
+  readFiles(
+    ['{src,web,scripts,bench,test}/**/*.{ts,tsx}', 'native/**/*.{c,h}'],
+    ['**/generated/**', 'test/fixtures/**'],
+  ),
+  readFiles(['src/api/generated/*.ts', 'packaging/**/*.service']),
 );
 for (const { path: file, line, name } of unknown) console.log(`${file}:${line}: nothing is named ${name}`);
 process.exitCode = unknown.length === 0 ? 0 : 1;

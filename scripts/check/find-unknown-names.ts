@@ -9,9 +9,9 @@ export interface UnknownName {
   readonly name: string;
 }
 
-const commentStart = /^\s*(\/\/|\/\*|\*)|\s\/\/ /;
+const commentStart = /^\s*(\/\/|\/\*|\* |\*\/)|\s\/\/ |[\s{]\/\* /;
 /** Code font around a name or a chain of names, such as a call. Commands, paths and expressions have other characters. */
-const quotedNames = /`([A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*)(?:\(\))?`/g;
+const quotedNames = /`([A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*)(?:\([^`]*\))?`/g;
 /** Lower-case words and names in capitals are mostly those of other programs. */
 const identifierStyle = /^[a-z]+[A-Z]|^[A-Z][a-z]/;
 const typeStyle = /^[A-Z][a-z]/;
@@ -24,7 +24,7 @@ export function findUnknownNames(
   checked: readonly SourceFile[],
   others: readonly SourceFile[],
 ): readonly UnknownName[] {
-  const vocabularies = others.map(({ text }) => listWords(text));
+  const vocabularies = others.map(({ text }) => listWords(text.replaceAll(/\/\*.*?\*\//gs, '')));
   const named: UnknownName[] = [];
   for (const { path, text } of checked) {
     const code = text.split('\n').map((content, index) => {

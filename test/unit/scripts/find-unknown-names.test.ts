@@ -26,4 +26,12 @@ describe('scripts/check/find-unknown-names', () => {
       '3 Pool.sizeBytes',
     ]);
   });
+
+  it('reads a call with arguments, and a comment after code', () => {
+    const text = ['run();', '/*', 'See', quote('growDisk(size)'), '*/'].join(' ');
+    const generated = { path: 'generated.ts', text: ['/**', 'growDisk', '*/'].join(' ') };
+    assert.deepEqual(findUnknownNames([{ path: 'user.c', text }], [generated]), [
+      { path: 'user.c', line: 1, name: 'growDisk' },
+    ]);
+  });
 });
