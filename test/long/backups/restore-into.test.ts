@@ -144,7 +144,11 @@ describe('long: restoring into the running cluster', function () {
     await cluster().kubectl(['wait', '--for=condition=Ready', 'storagepool/small', '--timeout=60s']);
     await runInside(cluster(), 'web2', 'dd if=/dev/urandom of=/large bs=1M count=260');
     await muster('backup run nightly');
-    const before = await listNames();
+    const before = await eventually("the backup's snapshots are gone", 60_000, async () => {
+      const names = await listNames();
+      assert.doesNotMatch(names, /backup-tmp/);
+      return names;
+    });
     const { stderr } = await tryRestore('--instance web2 --as web3 --storage small');
     assert.match(stderr, /not enough space in pool small on n1: 2\d\d\S* ?MiB needed/);
     assert.equal(await listNames(), before);
