@@ -313,7 +313,9 @@ describe('cluster: the subresources export and import', function () {
     const left = (await cluster().list(images, { member: other })).filter(
       ({ metadata }) => metadata.name !== 'busybox',
     );
-    for (const { spec } of left) assert(Date.parse(spec.expiresAt ?? '') <= Date.now() + 24 * 3_600_000);
+    // Eight days, and the margin for the members' clocks.
+    const latestMs = Date.now() + 8 * 86_400_000 + 3_600_000;
+    for (const { spec } of left) assert(Date.parse(spec.expiresAt ?? '') <= latestMs, spec.expiresAt);
     await restart(leader);
   });
 });

@@ -78,7 +78,10 @@ describe('cluster: incremental backups', function () {
     writeFileSync(largest, bytes);
     const { code, stderr } = await tryMuster(cluster(), ['backup', 'verify', place(), ...key()]);
     assert.equal(code, 1);
-    assert.match(stderr, /1 of the 3 files .* cannot be restored\ninstance default\/web: restic failed/);
+    assert.match(
+      stderr,
+      /1 of the 3 files .* cannot be restored\ninstance default\/web: \S+\.restic\/data\/\S+ is damaged/,
+    );
   });
 
   it('relays the disks of a member that does not see the directory, and follows a selector', async () => {

@@ -35,7 +35,7 @@ describe('cluster: an in-place rollout of containers', function () {
     const { code, stdout } = await tryMuster(cluster(), ['rollout', 'status', 'db', '--timeout=150s']);
     assert.match(
       stdout,
-      /0\/3 updated, 3\/3 ready: the rollout failed and was rolled back: db-\d was not ready within 12s: [^;]*; change/,
+      /0\/3 updated, 3\/3 ready: the rollout failed and was rolled back: db-\d was not ready within 12s: .*; change the template/,
     );
     assert.equal(code, 1);
     assert.deepEqual(
