@@ -24,7 +24,7 @@ const modules = await buildModules(kinds);
 modules.set('marks.ts', buildMarksModule(marks));
 modules.set('references.ts', buildReferencesModule(kinds));
 modules.set('removal-rules.ts', buildRemovalRulesModule(kinds));
-const ownWrites = parseOwnWrites(await read('crds/writes/writes.yaml'), listReferenceFields(kinds));
+const ownWrites = parseOwnWrites(await read('src/api/declared/writes.yaml'), listReferenceFields(kinds));
 modules.set('own-writes.ts', buildOwnWritesModule(ownWrites));
 await keep('src/api/generated', modules);
 await keepPart('docs/reference/who-writes-what.md', (text) => buildOwnWritesPage(ownWrites, text));

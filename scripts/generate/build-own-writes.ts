@@ -59,7 +59,7 @@ export function buildOwnWritesModule({ fields, defaults, tombstones }: OwnWrites
     Object.entries(all).map(([path, value]) => ({ path: parseFieldPath(path), value })),
   ]);
   return [
-    '// generated from crds/writes/writes.yaml; do not edit',
+    '// generated from src/api/declared/writes.yaml; do not edit',
     "import type { ClearedDefault, OwnWrite, TombstoneRule } from '../declared/own-write.ts';\n",
     'export const ownWrites: readonly OwnWrite[] = [',
     ...fields.map((one) => `  ${JSON.stringify(one)},`),

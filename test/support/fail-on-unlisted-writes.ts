@@ -23,7 +23,7 @@ function check() {
   assert.deepEqual(
     takeUnlistedWrites(),
     [],
-    'Muster took a declared field that crds/writes/writes.yaml does not list',
+    'Muster took a declared field that src/api/declared/writes.yaml does not list',
   );
 }
 

@@ -17,7 +17,7 @@ export interface OverruledField {
   readonly declared: string;
   /** The digest of Muster's value. Any other value voids the record, as after a write through an older member. */
   readonly live: string;
-  /** Names an entry of `crds/writes/writes.yaml`. */
+  /** Names an entry of `src/api/declared/writes.yaml`. */
   readonly cause: string;
 }
 

@@ -14,7 +14,7 @@ import type { FieldPath } from './field-path.ts';
 export type OwnWriter =
   'admission' | 'command' | 'controller' | 'offline' | 'operation' | 'rename' | 'restore' | 'transfer';
 
-/** An entry under `fields` in `crds/writes/writes.yaml`. */
+/** An entry under `fields` in `src/api/declared/writes.yaml`. */
 export interface OwnWrite {
   readonly cause: string;
   /** Completes "it was set by …". */

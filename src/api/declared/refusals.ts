@@ -4,7 +4,7 @@ import { isApiError, type StatusCause } from '../api-error.ts';
 export const commandHeader = 'muster-command';
 export const commandHeaders = { [commandHeader]: 'true' } as const;
 
-/** A header of Muster's own deletions: a key under `tombstones` in `crds/writes/writes.yaml`, a space, and the URI-encoded successor. */
+/** A header of Muster's own deletions: a key under `tombstones` in `src/api/declared/writes.yaml`, a space, and the URI-encoded successor. */
 export const tombstoneHeader = 'muster-tombstone';
 
 /** The reason of a cause when a command is refused, because a manifest would undo it. */

@@ -1,4 +1,4 @@
-// generated from crds/writes/writes.yaml; do not edit
+// generated from src/api/declared/writes.yaml; do not edit
 import type { ClearedDefault, OwnWrite, TombstoneRule } from '../declared/own-write.ts';
 
 export const ownWrites: readonly OwnWrite[] = [

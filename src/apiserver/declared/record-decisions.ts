@@ -9,7 +9,7 @@ import type { ObjectChange } from './taken-fields.ts';
 
 export interface RecordedDecisions {
   readonly object: JsonObject;
-  /** Describes each declared field that the write changes, although `crds/writes/writes.yaml` does not list it. */
+  /** Describes each declared field that the write changes, although `src/api/declared/writes.yaml` does not list it. */
   readonly unlisted: readonly string[];
 }
 

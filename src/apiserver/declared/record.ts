@@ -20,7 +20,7 @@ export type NamespaceReader = Pick<StoreView, 'get'>;
 // The annotations of an object may have 256 KiB together.
 const maxRecords = 200;
 
-/** Returns the entry of `crds/writes/writes.yaml` for a write that leaves `object` behind. */
+/** Returns the entry of `src/api/declared/writes.yaml` for a write that leaves `object` behind. */
 export function findListedWrite(
   view: NamespaceReader,
   {

@@ -6,7 +6,7 @@ export const unlistedWrites = channel('muster:unlisted-write');
 
 export function reportUnlistedWrites(logger: Logger, writes: readonly string[]): void {
   for (const write of writes) {
-    logger.warn({ write }, 'overruled a manifest in a field that crds/writes/writes.yaml does not list');
+    logger.warn({ write }, 'overruled a manifest in a field that src/api/declared/writes.yaml does not list');
     unlistedWrites.publish(write);
   }
 }

@@ -39,7 +39,7 @@ export class Simulation {
   constructor() {
     process.on('exit', () => rmSync(this.#root, { recursive: true, force: true }));
     unlistedWrites.subscribe((write) =>
-      this.#world?.harm(9, `crds/writes/writes.yaml does not list this write: ${String(write)}`),
+      this.#world?.harm(9, `src/api/declared/writes.yaml does not list this write: ${String(write)}`),
     );
     // Either would end a real musterd.
     for (const name of ['uncaughtException', 'unhandledRejection'])

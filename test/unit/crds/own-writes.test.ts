@@ -9,7 +9,7 @@ import { listSchemas } from '../../support/references.ts';
 const kinds = new Set(readDefinitions().map(({ kind }) => kind.kind));
 const builtIn = new Set(['*', 'ConfigMap', 'CustomResourceDefinition', 'Namespace', 'Secret']);
 
-describe('crds/writes/writes.yaml', () => {
+describe('src/api/declared/writes.yaml', () => {
   const fields = [
     ...ownWrites.flatMap(({ paths }) => Object.entries(paths)),
     ...[...clearedDefaults].map(([kind, all]) => [kind, all.map(({ path }) => path)] as const),

@@ -20,7 +20,7 @@ describe('scripts/generate', () => {
     const modules = await buildModules(kinds);
     modules.set('marks.ts', buildMarksModule(marks)).set('references.ts', buildReferencesModule(kinds));
     const ownWrites = parseOwnWrites(
-      await readFile(join(root, 'crds/writes/writes.yaml'), 'utf8'),
+      await readFile(join(root, 'src/api/declared/writes.yaml'), 'utf8'),
       listReferenceFields(kinds),
     );
     modules.set('removal-rules.ts', buildRemovalRulesModule(kinds));
