@@ -65,7 +65,7 @@ describe('smoke: copies of an image', function () {
     const { lab } = cluster();
     const file = await readFile(path.join(lab.member(1).dataDirectory, 'import/default/busybox.tar.xz'));
     const done = 100_000;
-    const released = Promise.withResolvers<void>();
+    const released = Promise.withResolvers<undefined>();
     await using server = await startWebServer(
       (_request, response) => {
         response.writeHead(200, { 'content-length': file.length }).write(file.subarray(0, done));
@@ -85,7 +85,7 @@ describe('smoke: copies of an image', function () {
     await eventually('the bytes so far', 60_000, async () => {
       assert.deepEqual(await listProgress(), [{ done, total: file.length }]);
     });
-    released.resolve();
+    released.resolve(undefined);
     await waitForCopies(4);
     assert.deepEqual(await listProgress(), []);
   });
