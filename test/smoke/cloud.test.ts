@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { load } from 'js-yaml';
 
 import type { Network } from '../../src/api/generated/network.ts';
+import { assertCloudHealthy } from '../support/bare-hosts/assert-cloud-healthy.ts';
 import { BareHosts } from '../support/bare-hosts/bare-hosts.ts';
 import { answerServiceQuestions, diskOf, useCloudHosts } from '../support/bare-hosts/cloud-hosts.ts';
 import { importBusybox } from '../support/bare-hosts/form-cluster.ts';
@@ -95,7 +96,7 @@ describe('smoke: a cloud with Ceph and OVN, from the packages on three bare Debi
   it('survives the loss of a host with an OSD and the gateway, and heals its instance with the last synced write', async () => {
     await run('muster cluster set cluster.offline_threshold=11 cluster.healing_threshold=1');
     await waitFor('a healthy cloud, and a lease for web', async () => {
-      await run('muster cloud status');
+      await assertCloudHealthy(hosts[0]);
       assert.match(await run('muster info web -o yaml'), /heldBy: Guard/);
     });
     await writeSynced('web', 'last');
