@@ -61,7 +61,9 @@ describe('host: hostagent: volumes backed by block devices', function () {
   });
 
   describeStorageDriver('loop files', () => ({
-    ...end('new'),
+    driver: loop,
+    // By this suffix, the contract knows that the pool shares its file system with other tests.
+    pool: { ...end('new').pool, source: join(test.dataDir, 'new.disks') },
     image: { path: test.image, compression: 'xz' },
   }));
   describeBlockDriver('loop files', disks);
