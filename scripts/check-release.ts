@@ -7,10 +7,13 @@ import { describeError } from '../src/base/describe-error.ts';
 import { readFlags } from './read-flags.ts';
 import { root } from './root.ts';
 import { evaluatePass } from './test/evaluate-pass.ts';
+import { findUsedFiles } from './test/find-used-files.ts';
 import { levels } from './test/levels.ts';
 import { readCleanCommit } from './test/passed-runs.ts';
 import { planRuns } from './test/plan-runs.ts';
 import { durations, lastPasses } from './test/records.ts';
+
+const loadedByAll = ['.mocharc.json', 'test/support/reporter.ts'];
 
 function readGitLines(...args: readonly string[]): readonly string[] {
   const output = execFileSync('git', ['-C', root, '-c', 'core.quotePath=false', ...args], {
@@ -19,6 +22,11 @@ function readGitLines(...args: readonly string[]): readonly string[] {
     timeout: 60_000,
   });
   return output.split('\n').filter((line) => line !== '');
+}
+
+function readTestCode(): ReadonlyMap<string, string> {
+  const files = globSync(['.mocharc.json', '{scripts,test}/**/*.{ts,sh}'], { cwd: root });
+  return new Map(files.map((file) => [file, readFileSync(path.join(root, file), 'utf8')]));
 }
 
 /** Returns whether HEAD may be released. */
@@ -38,9 +46,11 @@ async function main(): Promise<boolean> {
   const runs = planRuns(levels, globSync('test/**/*.test.ts', { cwd: root })).filter(
     ({ level }) => level.isLong,
   );
-  const due = runs.flatMap((run) => {
-    const why = evaluatePass(run, passes[run.name], { commits, listChangedSince });
-    return why === undefined ? [] : [{ name: run.name, why }];
+  const texts = readTestCode();
+  const due = runs.flatMap(({ name, files }) => {
+    const usedFiles = findUsedFiles([...files, ...loadedByAll], texts);
+    const why = evaluatePass({ name, usedFiles }, passes[name], { commits, listChangedSince });
+    return why === undefined ? [] : [{ name, why }];
   });
   for (const { name, why } of due) console.log(`${name}: ${why}`);
   const hours = due.reduce((sum, { name }) => sum + (seconds[name] ?? 0), 0) / 3_600;

@@ -8,15 +8,26 @@ export const narrowAreas: readonly (readonly [paths: readonly string[], runs: Re
   [['src/cli/adopt/'], /adopt|old-hosts|pages/],
   [['src/cli/compose/'], /compose|pages/],
   [['src/hostagent/storage/zfs/'], /zfs|guest-|encrypted-pools/],
+  [['test/fixtures/deployers/'], /deployers|opentofu/],
+  [['test/fixtures/lxc-answers.json'], /differential/],
 ];
 
 /** No long run depends on these. */
-const unrelatedPaths =
-  /^(?:bench\/|docs\/(?:adr|benchmarks|development|pictures)\/|\.ci\/|(?!README)[A-Z]+\.md$|test\/[\w-]+\.json$)/;
+const unrelatedPaths = [
+  /^(?:bench|\.ci|docs\/(?:adr|benchmarks|development|pictures))\//,
+  /^(?!README)[A-Z]+\.md$/,
+  /^test\/(?:[\w-]+\.json$|fixtures\/(?:releases\/|public-surface\.json$))/,
+  /^scripts\/(?:test\/(?!build-environment|levels)|check-release|write-fixture)/,
+];
 
-export function isCoveredBy({ name, files }: Pick<Run, 'files' | 'name'>, file: string): boolean {
-  if (file.endsWith('.test.ts')) return files.includes(file);
-  if (unrelatedPaths.test(file)) return false;
+export interface CoveringRun extends Pick<Run, 'name'> {
+  /** Its test files, and the TypeScript files in `test/` that they use. */
+  readonly usedFiles: ReadonlySet<string>;
+}
+
+export function isCoveredBy({ name, usedFiles }: CoveringRun, file: string): boolean {
+  if (file.startsWith('test/') && file.endsWith('.ts')) return usedFiles.has(file);
+  if (unrelatedPaths.some((paths) => paths.test(file))) return false;
   const area = narrowAreas.find(([paths]) => paths.some((start) => file.startsWith(start)));
   return area === undefined || area[1].test(name);
 }

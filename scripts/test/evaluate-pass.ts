@@ -1,5 +1,4 @@
-import { isCoveredBy } from './covered-code.ts';
-import type { Run } from './plan-runs.ts';
+import { isCoveredBy, type CoveringRun } from './covered-code.ts';
 import type { LastPass } from './records.ts';
 
 export interface ReleaseHistory {
@@ -11,7 +10,7 @@ export interface ReleaseHistory {
 
 /** Returns why the run has to pass again before a release, or undefined if its pass counts. */
 export function evaluatePass(
-  run: Pick<Run, 'files' | 'name'>,
+  run: CoveringRun,
   pass: LastPass | undefined,
   { commits, listChangedSince }: ReleaseHistory,
 ): string | undefined {

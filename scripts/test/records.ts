@@ -5,6 +5,7 @@ import path from 'node:path';
 
 import { isJsonObject } from '../../src/base/json-object.ts';
 import { root } from '../root.ts';
+import { listGuestFiles } from './find-used-files.ts';
 import type { Run } from './plan-runs.ts';
 import { openRecordFile } from './record-file.ts';
 
@@ -36,8 +37,6 @@ export const failures = openRecordFile<number>('build/failed-runs.json', Number.
 export function digestFiles({ files }: Run): string {
   const read = (file: string): string => readFileSync(path.join(root, file), 'utf8');
   const own = files.map(read).join('');
-  const inGuest = Array.from(own.matchAll(/describeInGuest\(\s*'([\w-]+)'/g), ([, name = '']) =>
-    read(`test/guest/${name}.ts`),
-  );
+  const inGuest = listGuestFiles(own).map(read);
   return hash('sha256', own + inGuest.join('')).slice(0, 12);
 }

@@ -5,8 +5,22 @@ import path from 'node:path';
 import { root } from '../../../../scripts/root.ts';
 import { narrowAreas } from '../../../../scripts/test/covered-code.ts';
 import { evaluatePass } from '../../../../scripts/test/evaluate-pass.ts';
+import { findUsedFiles } from '../../../../scripts/test/find-used-files.ts';
 
-const run = { name: 'long/storage/lvm.test.ts', files: ['test/long/storage/lvm.test.ts'] };
+const texts = new Map([
+  ['test/long/storage/lvm.test.ts', "import { a } from '../../support/imported.ts'; describeInGuest('lvm');"],
+  ['test/guest/lvm.ts', "import { b } from '../support/in-guest.ts';"],
+  ['test/guest/zfs.ts', "import { c } from '../support/unused.ts';"],
+  ['test/support/imported.ts', "spawn('sh', [path.join(import.meta.dirname, 'boot.sh')]);"],
+  ['test/support/boot.sh', 'node "$here/started.ts"'],
+  ['test/support/started.ts', "import { a } from './imported.ts';"],
+  ['test/support/in-guest.ts', ''],
+  ['test/support/unused.ts', ''],
+]);
+const run = {
+  name: 'long/storage/lvm.test.ts',
+  usedFiles: findUsedFiles(['test/long/storage/lvm.test.ts'], texts),
+};
 const pass = { at: '2026-02-01T00:00Z', commit: 'a'.repeat(40), files: 'digest' };
 const after = (...changed: string[]) => ({
   commits: new Set([pass.commit]),
@@ -17,6 +31,8 @@ describe('scripts/test/evaluate-pass', () => {
   it('counts a pass after changes that the run does not cover', () => {
     const others = [
       'test/slow/waits.test.ts',
+      'test/guest/zfs.ts',
+      'test/support/unused.ts',
       'test/last-passes.json',
       'CHANGELOG.md',
       'docs/how-to/moving.md',
@@ -29,6 +45,11 @@ describe('scripts/test/evaluate-pass', () => {
   for (const file of [
     'test/long/storage/lvm.test.ts',
     'test/guest/lvm.ts',
+    'test/support/imported.ts',
+    'test/support/started.ts',
+    'test/support/in-guest.ts',
+    'test/support/boot.sh',
+    'scripts/lab/spec.ts',
     'src/new/module.ts',
     'native/shared/host-path.c',
     'crds/instance.yaml',

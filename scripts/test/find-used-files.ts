@@ -1,0 +1,34 @@
+// Which of the tests' helper files a run can load, so that a change to one outdates only the passes of those runs.
+import path from 'node:path';
+
+/**
+ * Returns the files in `texts` that `start` names, directly or through each other. Helpers are started as programs too, so
+ * any mention of a file's base name counts, not only an import. That finds too many files rather than too few.
+ */
+export function findUsedFiles(
+  start: readonly string[],
+  texts: ReadonlyMap<string, string>,
+): ReadonlySet<string> {
+  const filesByName = Map.groupBy(
+    texts.keys().filter((file) => !file.endsWith('.test.ts')),
+    (file) => path.basename(file),
+  );
+  const used = new Set(start);
+  for (const file of used) {
+    const text = texts.get(file) ?? '';
+    const names = [
+      ...(text.match(/[\w.-]+\.(?:ts|sh)\b/g) ?? []),
+      ...listGuestFiles(text).map((one) => path.basename(one)),
+    ];
+    for (const other of names.flatMap((name) => filesByName.get(name) ?? [])) used.add(other);
+  }
+  return used;
+}
+
+/** Returns the files that hold the cases which a test runs in a guest. */
+export function listGuestFiles(text: string): readonly string[] {
+  return Array.from(
+    text.matchAll(/describeInGuest\(\s*'([\w-]+)'/g),
+    ([, name = '']) => `test/guest/${name}.ts`,
+  );
+}
