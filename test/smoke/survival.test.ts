@@ -211,6 +211,8 @@ describe('smoke: what the cluster survives', function () {
     );
     await waitUntilReady(cluster(), ['manual', 'idle']);
     await muster('cluster shutdown --yes');
+    assert.match((await attempt('start idle')).stderr, /stopped until the shutdown of the cluster ends/);
+    await muster('stop idle --no-wait');
     await powerCycle();
     await untilSays('manual', 'Running', /^True/);
     await untilSays('idle', 'Running', /^False Stopped/);

@@ -1,9 +1,11 @@
 import { findShutdown, stoppedByShutdownCondition } from '../../api/cluster/shutdown.ts';
+import { findCondition } from '../../api/conditions.ts';
 import type { ClusterStatusShutdown } from '../../api/generated/cluster.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { MemberStatus, MemberStatusShutdown } from '../../api/generated/member.ts';
 import { members, instances } from '../../api/generated/resources.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
 import { clusterName } from '../../api/names.ts';
 import { createDeadline } from '../../base/deadline.ts';
 import { pause } from '../../runtime/backoff.ts';
@@ -115,6 +117,14 @@ async function report(
     .catch((error: unknown) => logger.debug({ err: error }, 'cannot report a step of the shutdown'));
 }
 
+/** A start that is requested during the shutdown waits for an answer too. */
+function isReportOutdated(instance: Instance): boolean {
+  const { metadata, status } = instance;
+  if (status?.pid !== undefined || status?.state === 'Unknown') return true;
+  const isAnswered = findCondition(status, 'Running')?.observedGeneration === metadata.generation;
+  return status?.state === 'Stopped' && shouldRun(instance) && !isAnswered;
+}
+
 /**
  * Reports the instances that stopped after the agent's loops had ended, or while the member counted as offline. Never rejects,
  * because the caller repeats it.
@@ -124,7 +134,7 @@ async function reportStopped(
   placed: readonly Instance[],
   parent: AbortSignal,
 ): Promise<void> {
-  const stale = placed.filter(({ status }) => status?.pid !== undefined || status?.state === 'Unknown');
+  const stale = placed.filter(isReportOutdated);
   if (stale.length === 0) return;
   using deadline = createDeadline(deps.clock, limitMs, 'reporting the stopped instances', parent);
   try {
