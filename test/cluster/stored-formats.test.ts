@@ -151,17 +151,19 @@ describe('cluster: what earlier commits have stored', function () {
     );
   });
 
-  it('keeps the overruled field and the tombstone of afc40a17', async () => {
-    await host.run(
-      `tar --numeric-owner --xattrs --xattrs-include='*' -xf afc40a17/member.tar.xz; start_member`,
-    );
-    const apply = 'kubectl apply --server-side --force-conflicts -f';
-    await expectOutput(
-      `${apply} afc40a17/site.json -o jsonpath='{.metadata.labels.muster\\.dev/replica-mode}'`,
-      'leader',
-    );
-    await assert.rejects(host.run(`${apply} afc40a17/once.json`), /deleted after it had finished/);
-  });
+  for (const commit of ['afc40a17', '6054d18d']) {
+    it(`keeps the overruled field and the tombstone of ${commit}`, async () => {
+      await host.run(
+        `tar --numeric-owner --xattrs --xattrs-include='*' -xf ${commit}/member.tar.xz; start_member`,
+      );
+      const apply = 'kubectl apply --server-side --force-conflicts -f';
+      await expectOutput(
+        `${apply} ${commit}/site.json -o jsonpath='{.metadata.labels.muster\\.dev/replica-mode}'`,
+        'leader',
+      );
+      await assert.rejects(host.run(`${apply} ${commit}/once.json`), /deleted after it had finished/);
+    });
+  }
 
   it('keeps the policy and the expiry of d15109eb, and restores a volume from its muster-cluster-backup/4', async () => {
     const backup = '"$PWD/backups" --key-file d15109eb/backup.key';
