@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
 import { execFileSync } from 'node:child_process';
 import type { StorageStep } from '../../../src/hostagent/storage/driver.ts';
+import { fingerprintPairsFile } from '../../../src/hostagent/storage/transfer/refresh-files.ts';
 import {
   toSnapshotCall,
   readOffer,
@@ -40,6 +42,15 @@ async function takeSnapshot(end: TransferEnd, snapshot: string) {
       if (end.driver.name === 'btrfs') await apply(end, { action: 'releaseSpace' });
     },
   };
+}
+
+/** That is how 0.5.0 recorded them. They cause one full comparison. */
+async function writePairsAsText({ driver, pool }: TransferEnd, volume: string): Promise<void> {
+  await runInVolume({ driver, pool }, volume, ':'); // attaches it
+  const { volumes } = await driver.observe(pool, signal);
+  const rootfs = volumes.find(({ name }) => name === volume)?.rootfs;
+  assert(rootfs !== undefined);
+  await writeFile(`${rootfs}/../${fingerprintPairsFile}`, `a ${'1'.repeat(32)} ${'2'.repeat(32)}\n`);
 }
 
 function openSource({ driver, pool }: TransferEnd, snapshot?: string) {
@@ -188,8 +199,9 @@ function describeTransfers(here: () => TransferEnd, there: () => TransferEnd, ro
       action: 'createVolume',
       volume: { name: replica, from: { kind: 'nothing' }, sizeBytes: 128 * mib },
     });
-    for (let round = 0; round < rounds; round += 1) {
+    for (let round = 0; round <= rounds; round += 1) {
       if (round === 2) await apply(here(), { action: 'restoreSnapshot', volume: sent, snapshot: 'start' });
+      if (round === rounds) await writePairsAsText(there(), replica);
       if (round % 2 === 1) await runInVolume(there(), replica, drawEdits(random, 4));
       const edits = drawEdits(random, round === 1 ? 3 : 7);
       await runInVolume(here(), sent, edits);
@@ -205,6 +217,7 @@ function describeTransfers(here: () => TransferEnd, there: () => TransferEnd, ro
       await apply(there(), { action: 'deleteSnapshot', ...place });
       assert.equal(await describeVolume(there(), replica), await describeVolume(here()), edits);
       if (round === 1) assert.equal(seen.isCompared, here().driver.name !== 'btrfs');
+      if (round === rounds) assert(seen.isCompared);
     }
   });
 }
