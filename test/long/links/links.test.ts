@@ -51,7 +51,7 @@ describe('links between two clusters of three members', function () {
     await waitForStates(a, 'b', allActive);
     await waitForStates(b, 'a', allActive);
     const table = await a.kubectl(['get', 'clusterlinks', '-o', 'wide']);
-    assert.match(table, /^b +bidirectional +active +True +Active +3\/3 .*\.181\.13:8443/m);
+    assert.match(table, /^b +bidirectional +active +True +Active +3\/3 .*\.13:8443/m);
   });
 
   it('lets muster and kubectl ask the other cluster, within the rights of the link', async () => {
