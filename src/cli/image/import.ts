@@ -9,6 +9,7 @@ import { imageTypeForVmFlag } from '../../api/image/remote-image-ref.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { createObject } from '../shared/create-object.ts';
 import { waitForImage } from './fetch-image.ts';
+import { isUnifiedImage } from './is-unified-image.ts';
 import { sendImage } from './send-image.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
@@ -28,14 +29,16 @@ export async function importOneImage(
   if (/^https?:\/\//.test(file)) {
     const spec = { source: { url: file }, ...imageTypeForVmFlag({ vm }) };
     await waitForImage(connection, await createObject(connection, images, name, { spec }));
-  } else
-    await sendFiles(
-      connection,
-      name,
-      rootfs === undefined ? [file] : [file, rootfs],
-      imageTypeForVmFlag({ vm }),
-    );
+  } else await sendFiles(connection, name, await chooseFiles(file, rootfs), imageTypeForVmFlag({ vm }));
   console.error(`image "${name}" imported`);
+}
+
+/** Up to 0.5.0, a published image was exported as FILE.meta and FILE. Scripts still name both, and may have kept an old FILE.meta. */
+async function chooseFiles(file: string, rootfs: string | undefined): Promise<readonly string[]> {
+  if (rootfs === undefined) return [file];
+  if (file !== `${rootfs}.meta` || !(await isUnifiedImage(rootfs))) return [file, rootfs];
+  console.error(`${rootfs} contains its own metadata, so ${file} is not used`);
+  return [rootfs];
 }
 
 async function sendFiles(

@@ -139,6 +139,9 @@ describe('cluster: other pools, members and namespaces', function () {
     await muster(`image export golden ${file}`);
     await muster(`image import ${file}.meta ${file} --alias again`);
     assert.equal(await digestOf('again'), await digestOf('golden'));
+    writeFileSync(`${file}.meta`, 'what an export by 0.5.0 has left');
+    await muster(`image import ${file}.meta ${file} --alias once-more`);
+    assert.equal(await digestOf('once-more'), await digestOf('golden'));
   });
 
   it('does not keep waiting for an instance whose reserved address is outside the changed subnet', async () => {
