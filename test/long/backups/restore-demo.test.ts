@@ -8,6 +8,7 @@ import { readDemoObjects } from '../../../scripts/demo/demo-objects.ts';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { root } from '../../../scripts/root.ts';
 import {
+  backupRestores,
   backupSchedules,
   images,
   instances,
@@ -138,18 +139,20 @@ describe('long: a backup of the demo is restored on new hosts', function () {
     const child = spawn(program, [...first, 'backup', 'restore', place(), ...chosen()], {
       env: cluster().kubectlEnv,
     });
-    child.stderr.on(
-      'data',
-      (text: Buffer) => /instance .* sending/.test(String(text)) && child.kill('SIGKILL'),
+    const exit = once(child, 'exit');
+    await eventually('the restore', 60_000, async () =>
+      assert.equal((await cluster().list(backupRestores)).length, 1),
     );
-    assert.deepEqual(await once(child, 'exit'), [null, 'SIGKILL']);
+    child.kill('SIGKILL');
+    assert.deepEqual(await exit, [null, 'SIGKILL']);
     const { code, stderr } = await tryMuster(cluster(), ['backup', 'restore', place(), ...chosen()]);
     assert.equal(code, 1);
     assert.match(
       stderr,
       /instance default\/db was not restored: its member n3 does not exist.*--replace n3=MEMBER/,
     );
-    assert.match(stderr, /instance default\/web-\d is restored/);
+    // The members read the backup themselves, so the first restore may have ended by now.
+    assert.match(stderr, /instance default\/web-\d (is restored|already has its data)/);
   });
 
   it('restores every instance with its data, and those of the lost member on another member', async () => {
