@@ -30,6 +30,7 @@ const core = '/api/v1/namespaces/default';
 const rbac = '/apis/rbac.authorization.k8s.io/v1';
 const reviews = '/apis/authorization.k8s.io/v1';
 const logins = '/apis/authentication.k8s.io/v1';
+const admission = '/apis/admissionregistration.k8s.io/v1';
 const metrics = 'metrics.k8s.io/v1beta1';
 const metadata = { name: 'sample' };
 const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'sample' };
@@ -61,6 +62,21 @@ const posts: Readonly<Record<string, object>> = {
         { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } },
       ],
     },
+  },
+  [`${admission}/validatingadmissionpolicies`]: {
+    metadata,
+    spec: {
+      matchConstraints: {
+        resourceRules: [
+          { apiGroups: [''], apiVersions: ['v1'], operations: ['DELETE'], resources: ['configmaps'] },
+        ],
+      },
+      validations: [{ expression: 'true' }],
+    },
+  },
+  [`${admission}/validatingadmissionpolicybindings`]: {
+    metadata,
+    spec: { policyName: 'sample', validationActions: ['Deny'] },
   },
   [`${rbac}/clusterroles`]: { metadata },
   [`${rbac}/clusterrolebindings`]: { metadata, roleRef },
