@@ -216,8 +216,11 @@ describe('slow: what k9s, Headlamp and Grafana ask for', function () {
     const named = new Set(texts.match(/\b(?:lxd|muster|apiserver)_\w+/g));
     const scrape = (member: number) => cluster().kubectl(['get', '--raw', '/metrics'], { member });
     const metrics = (await scrape(1)) + (await scrape(2));
-    // Of kinds that this cluster has no object of, a series is only announced.
-    const served = new Set(metrics.match(/^\w+|(?<=^# TYPE )muster_(?:backup|ceph|replicator)_\w+/gm));
+    // Of kinds that this cluster has no object of, and of protection that nothing asks for, a series is only announced.
+    const announced =
+      metrics.match(/(?<=^# TYPE )muster_(?:(?:backup|ceph|replicator|instance_set)_\w+|\w+_protected)/gm) ??
+      [];
+    const served = new Set([...(metrics.match(/^\w+/gm) ?? []), ...announced]);
     assert.notEqual(named.size, 0);
     assert.deepEqual(
       [...named].filter((name) => !served.has(name)),
