@@ -29,6 +29,12 @@ describe('cluster: rotating the CA key while a member is offline', function () {
     return `${said?.reason}: ${said?.message}`;
   }
 
+  async function listEventReasons(): Promise<readonly string[]> {
+    const selector = '--field-selector=involvedObject.kind=Cluster,involvedObject.name=cluster';
+    const { stdout } = await asAdmin(1, 'get', 'events', selector, '-o', 'jsonpath={.items[*].reason}');
+    return stdout.split(' ');
+  }
+
   it('continues when the leader is killed in the middle of a step', async () => {
     await cluster().kubectl([
       ...['patch', 'cluster', 'cluster', '--type=merge'],
@@ -41,6 +47,8 @@ describe('cluster: rotating the CA key while a member is offline', function () {
     const rotating = rotateAuthority({ kubeconfig: adminOf(other) });
     await eventually('it has begun', 20_000, async () => {
       assert.match(await say(), /^Trusted: .*waiting for/);
+      // An Event is written after the status, and dies with a leader that has not written it yet.
+      assert((await listEventReasons()).includes('Trusted'));
     });
     await cluster().kill(leader);
     await cluster().lab.start(leader);
@@ -92,19 +100,11 @@ describe('cluster: rotating the CA key while a member is offline', function () {
   });
 
   it('records each step in an Event, and reveals no key', async () => {
-    const selector = 'involvedObject.kind=Cluster,involvedObject.name=cluster';
-    const { stdout } = await asAdmin(
-      1,
-      'get',
-      'events',
-      '--field-selector',
-      selector,
-      '-o',
-      'jsonpath={.items[*].reason}',
-    );
-    for (const reason of ['Trusted', 'Signing', 'Ended', 'Exchanged']) {
-      assert(stdout.split(' ').includes(reason), stdout);
-    }
+    await eventually('the Events', 10_000, async () => {
+      const reasons = await listEventReasons();
+      for (const reason of ['Trusted', 'Signing', 'Ended', 'Exchanged'])
+        assert(reasons.includes(reason), reasons.join());
+    });
     const key = await readFile(path.join(member(1).dataDirectory, 'cluster.key'), 'utf8');
     const line = key.split('\n')[1] ?? '';
     assert(line.length > 40);
