@@ -17,6 +17,8 @@ interface Typed {
   readonly code?: number;
 }
 
+const undoNotes = /^(Note: Instance \w+: "muster trash restore" can undo that .*\n)+$/;
+
 /** What somebody types who comes from LXD, in this order, and has a file ~/.kube/config. */
 const session: readonly Typed[] = [
   {
@@ -33,7 +35,7 @@ const session: readonly Typed[] = [
   { line: 'launch ours:small far', prints: /^Fetching ours:small\n(.*\n)*far runs on n\d at [\d.]+\n$/ },
   { line: 'launch ours:small/amd64 near --target n1 --no-profiles -s local', prints: /near runs on n1\n$/ },
   { line: 'exec far -- cat /etc/passwd', prints: /^root:/ },
-  { line: 'delete -f far near', prints: /^$/ },
+  { line: 'delete -f far near', prints: undoNotes },
   {
     line: 'remote list',
     prints: /^NAME .*\ndocker +https:.* oci .*\nimages +https:.*\nlxd-images .*\nours +http:.*\nubuntu /,
@@ -62,7 +64,7 @@ const session: readonly Typed[] = [
     code: 1,
   },
   { line: 'launch own mine', prints: /mine runs on n\d at [\d.]+\n$/ },
-  { line: 'delete -f mine', prints: /^$/ },
+  { line: 'delete -f mine', prints: undoNotes },
   { line: 'image delete own bare ours-small ours-small-amd64', prints: /^$/ },
   {
     line: 'launch busybox web -n inner',
@@ -161,7 +163,7 @@ const session: readonly Typed[] = [
   { line: 'publish db', prints: /image "db" published\n$/ },
   { line: 'launch kept fourth', prints: /fourth runs on n\d at [\d.]+\n$/ },
   { line: 'exec fourth -- cat /root/letter', prints: /^dear\n$/ },
-  { line: 'delete -f fourth', prints: /^$/ },
+  { line: 'delete -f fourth', prints: undoNotes },
   { line: 'export db ~/db.tar', prints: /db\.tar with db and 2 of its snapshots\n$/ },
   { line: 'import ~/db.tar', prints: /^muster: instance "db" already exists; .*\n$/, code: 2 },
   { line: 'import ~/db.tar fifth', prints: /fifth imported with 2 snapshots; .*\n$/ },
@@ -173,10 +175,10 @@ const session: readonly Typed[] = [
   { line: 'restore fifth before', prints: /fifth restored from snapshot fifth\/before\n$/ },
   { line: 'start fifth', prints: /^$/ },
   { line: 'exec fifth -- cat /root/letter', prints: /^dear\n$/ },
-  { line: 'delete -f fifth', prints: /^$/ },
-  { line: 'delete db/before twin third', prints: /^$/ },
+  { line: 'delete -f fifth', prints: undoNotes },
+  { line: 'delete db/before twin third', prints: undoNotes },
   { line: 'delete web', prints: /^muster: web is running; stop it first, or pass --force\n$/, code: 2 },
-  { line: 'delete -f web db', prints: /^$/ },
+  { line: 'delete -f web db', prints: undoNotes },
   { line: 'list -f csv', prints: /^$/ },
 ];
 
