@@ -88,6 +88,8 @@ describe(`long: two emulated Debian hosts (${suite}) with Linux's NFS client, wh
     const epochs = await untilHeldBy(older, 'Watchdog');
     await inside('box', 'echo second >/word; sync');
     const bootId = await older.readBootId();
+    // A member that is back before its instances are healed keeps them, and this one can boot that fast.
+    await older.run('systemctl disable muster');
     // After a panic the kernel spins forever, so only the watchdog can reset the host.
     await older.run(
       `sync; sysctl -q kernel.panic=0; systemd-run --on-active=1 sh -c 'echo c >/proc/sysrq-trigger'`,
@@ -95,6 +97,7 @@ describe(`long: two emulated Debian hosts (${suite}) with Linux's NFS client, wh
     await assertHealed(newer, epochs, 'second');
     await older.waitForBoot(bootId);
     assert.match(await older.readConsole(), /Kernel panic/);
+    await older.run('systemctl enable --now muster');
     await assertReturnsEmpty(older, newer);
   });
 
