@@ -105,7 +105,7 @@ describe('long: a Git repository of 200 objects on three members', function () {
     await measure('"muster git add" until all are applied', async () => {
       assert.match(await git('add', 'fleet', repository.url, ...flags), /^applied \w{10} "Begin" by "Ann/);
     });
-    assert.match(await git('list'), /^fleet +http\S+ +live +Applied +\w{10} +200 +no$/m);
+    assert.match(await git('list'), /^fleet +http\S+ +live +Applied +\w{10} +200 +no +\w+$/m);
     assert.equal((await readVersions(kinds, gitRepositoryLabel)).length, 200);
     await waitUntilReady(cluster(), running);
   });
