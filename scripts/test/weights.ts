@@ -26,10 +26,15 @@ export const weights: Readonly<Record<string, number>> = {
   'smoke/cloud.test.ts': 110,
   'smoke/failover.test.ts': 40,
   'smoke/guest.test.ts': 100,
-  slow: 80,
-  long: 100,
+  slow: 50,
+  long: 50,
 };
 
+/** The long runs that keep a CPU busy: they emulate whole hosts, install a system, or load a database. */
+const busyLongRuns =
+  /^long\/(?:storage|hosts|vms\/(?:kvm-|debian-|stock-)|networks\/(?:gre|nics)|backups\/database-|ceph\/cloud|.*-kernel)/;
+
 export function weigh({ name, level }: Run): number {
+  if (busyLongRuns.test(name)) return 100;
   return weights[name] ?? weights[level.name] ?? 100;
 }
