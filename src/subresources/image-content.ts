@@ -85,13 +85,14 @@ async function receive(deps: ImageContentDeps, image: Image, asked: SubresourceR
   const started = requireStarted(deps);
   if (member !== memberName) return forwardRequest(asked, member, { ...started, what: 'image' });
   const { query, request, response, user } = asked;
-  const metadataBytes = query.has('metadataBytes') ? Number(query.get('metadataBytes')) : undefined;
-  if (metadataBytes !== undefined && !(Number.isSafeInteger(metadataBytes) && metadataBytes > 0)) {
+  const metadataBytes = Number(query.get('metadataBytes'));
+  if (!Number.isSafeInteger(metadataBytes) || metadataBytes < 0) {
     throw apiError('BadRequest', 'metadataBytes must be a number of bytes');
   }
   const source = {
     description: `what ${user.name} sent`,
-    metadataBytes,
+    // Programs pass on `status.metadataBytes` of a published image, which has been absent since 0.6.0.
+    metadataBytes: metadataBytes === 0 ? undefined : metadataBytes,
     open: () => Promise.resolve(request),
   };
   await uploads.offer(keyOf(image), source).catch((error: unknown) => {
