@@ -77,6 +77,7 @@ describe('long: images that rely on cloud-init and netplan', function () {
     await stopMember(member);
     await cluster().lab.start(member);
     await waitUntilServing(member);
+    await eventually('the check of what runs', 120_000, () => muster('list'));
     await muster('stop --force', ...names);
     await muster('start --no-wait', ...names);
     assert.deepEqual(await describeAll(), before);
