@@ -27,6 +27,7 @@ export const weights: Readonly<Record<string, number>> = {
   'smoke/failover.test.ts': 40,
   'smoke/guest.test.ts': 100,
   slow: 50,
+  'slow/large-fields.test.ts': 100,
   long: 50,
 };
 

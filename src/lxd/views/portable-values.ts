@@ -20,6 +20,8 @@ export function toLxdCount(text: string): string {
 
 /** LXD takes each unit once, with one space between the parts. */
 export function toLxdExpiry(text: string): string {
+  // Checked first, because the search below takes quadratic time on a long run of digits.
+  if (!/^(?:\d{1,9}[SMHdwmy] *){1,64}$/.test(text.trim())) return text;
   const sums = new Map<string, number>();
   for (const [, count, unit = ''] of text.matchAll(/(\d+)([SMHdwmy])/g))
     sums.set(unit, (sums.get(unit) ?? 0) + Number(count));
