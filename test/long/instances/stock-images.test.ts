@@ -7,6 +7,7 @@ import { runMuster } from '../../support/clients/run-muster.ts';
 import { useTestCluster } from '../../support/cluster.ts';
 import { eventually } from '../../support/eventually.ts';
 import { provideUbuntuLikeImage } from '../../support/images/stock-images.ts';
+import { buildInstance } from '../../support/workloads/instances.ts';
 
 const seed = '/var/lib/cloud/seed/nocloud-net';
 /** As in the `/cloud` variants of the `images:` remote. The MTU shows whose network configuration was applied. */
@@ -115,8 +116,12 @@ describe('long: images that rely on cloud-init and netplan', function () {
   });
 
   it('reports user data that is not valid YAML', async () => {
-    const broken = '--config=cloud-init.user-data=#cloud-config\nruncmd: ["a"\n  b: {';
-    await muster('launch ubuntu broken --no-wait', broken);
+    const broken = '#cloud-config\nruncmd: ["a"\n  b: {';
+    await assert.rejects(
+      muster('launch ubuntu broken', `--config=cloud-init.user-data=${broken}`),
+      /not a YAML map/,
+    );
+    await cluster().apply(buildInstance('broken', { image: 'ubuntu', cloudInit: { userData: broken } }));
     const condition = '--for=jsonpath={.status.conditions[?(@.type=="Ready")].reason}=CloudInitFailed';
     await cluster().kubectl(['wait', condition, 'instance/broken', '--timeout=3m'], { timeoutMs: 200_000 });
   });
