@@ -1,5 +1,5 @@
 // Finds what tests have left on this machine.
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -33,8 +33,12 @@ export function listMountsAndLoopDevices(): readonly string[] {
     .split('\n')
     .map((line) => line.split(' ')[1] ?? '')
     .filter((place) => /^\/(?:(?:var\/)?tmp|run\/netns)\//.test(place));
-  const files = globSync('/sys/block/loop*/loop/backing_file').map((one) => readIfPresent(one).trim());
-  return [...mounts.map((place) => `mount ${place}`), ...files.map((file) => `loop device on ${file}`)];
+  // A glob does not follow the links in /sys/block. The name is needed because files of an unmounted file system all show as "/".
+  const loops = readdirSync('/sys/block').flatMap((name) => {
+    const file = readIfPresent(`/sys/block/${name}/loop/backing_file`).trim();
+    return file === '' ? [] : [`loop device ${name} on ${file}`];
+  });
+  return [...mounts.map((place) => `mount ${place}`), ...loops];
 }
 
 /** Returns what `list` still finds after a grace period. */
