@@ -36,6 +36,5 @@ const busyLongRuns =
   /^long\/(?:storage|hosts|vms\/(?:kvm-|debian-|stock-)|networks\/(?:gre|nics)|backups\/database-|ceph\/cloud|.*-kernel)/;
 
 export function weigh({ name, level }: Run): number {
-  if (busyLongRuns.test(name)) return 100;
-  return weights[name] ?? weights[level.name] ?? 100;
+  return weights[name] ?? (busyLongRuns.test(name) ? 100 : weights[level.name]) ?? 100;
 }
