@@ -43,8 +43,10 @@ export async function runHostAgent(given: HostAgentDeps, signal: AbortSignal): P
   // Wait for the TrashItems too. Otherwise their disks would be taken for strays, or be erased with the rest of a
   // deleted instance.
   if (lacksBaseLevel(clusters.get(clusterName)?.status)) {
-    const message = 'the host agent waits for a leader of release 0.4.0 or later; upgrade the other members';
-    deps.logger.warn({ member: deps.memberName }, message);
+    deps.logger.warn(
+      {},
+      'the host agent waits for a leader of release 0.4.0 or later; if this lasts, upgrade the other members',
+    );
   }
   await raceWithAbort(informers.trash.synced, signal).catch(() => undefined);
   await deps.onSynced?.();
@@ -112,7 +114,7 @@ async function runLoops(deps: HostAgentDeps, informers: AgentInformers, signal: 
     for (const network of informers.networks.list()) loops.networks.queue.add(keyOf(network));
   });
   signal.addEventListener('abort', () => unsubscribe?.(), { once: true });
-  logger.info({ member: memberName }, 'the host agent started');
+  logger.info({}, 'the host agent started');
   // Only the instance loop waits until stale statuses are corrected. Other work, such as renewing run
   // leases, must start at once.
   const verified = correctStaleReports(

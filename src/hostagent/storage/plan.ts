@@ -15,7 +15,9 @@ export function explainMissingPool(
   { exists, occupant }: PoolObservation,
 ): string | undefined {
   if (exists) return undefined;
-  const found = occupant === undefined ? 'its files are missing' : `pool ${occupant} is there instead`;
+  // After a boot, an instance can look for its pool before the pool agent has mounted it.
+  const found =
+    occupant === undefined ? 'its files are missing or not mounted yet' : `pool ${occupant} is there instead`;
   return `pool ${name} was created at ${source}, but ${found}: check that its disk is mounted. The pool is not recreated; it is used again once it is back`;
 }
 

@@ -205,11 +205,14 @@ async function remove(
   } catch (error) {
     signal.throwIfAborted();
     // Not rethrown, so that another instance with this name, which may be placed here, is not blocked.
-    logger.warn({ instance: id, err: error }, 'cannot remove the leftovers of a deleted instance yet');
+    logger.warn(
+      { instance: id, err: error },
+      'cannot remove the leftovers of a deleted or moved instance yet',
+    );
     return restingRecheckMs;
   }
   if ((await records.get(id)) === undefined) {
-    logger.info({ instance: id }, 'removed the leftovers of a deleted instance');
+    logger.info({ instance: id }, 'removed the leftovers of a deleted or moved instance');
   }
   return undefined;
 }
