@@ -5,6 +5,7 @@ import { removeCgroup } from '../../src/hostagent/cgroup/cgroup-places.ts';
 import { leaseDirectoryOf } from '../../src/hostagent/lease/lease-directory.ts';
 import { findCgroups } from './find-cgroups.ts';
 import { listNamespaces } from './host-network.ts';
+import { listLoopDevicesBelow } from './loop-devices.ts';
 import { onHostOf } from './member-process.ts';
 import { endProcess, findProcessesIn, findProcessesOf } from './processes.ts';
 import { tryCommand } from './run-command.ts';
@@ -40,6 +41,9 @@ async function stopContainer(member: LabMember, lxcPath: string, name: string): 
  * either names the lab's directory in its command line or lives in one of its namespaces.
  */
 export async function removeHostLeftovers(spec: LabSpec, members: readonly LabMember[]): Promise<void> {
+  // The disks on Ceph and NFS. They go first, because their files vanish with the processes that serve them.
+  for (const device of listLoopDevicesBelow(spec.directory))
+    await tryCommand('losetup', ['--detach', device]);
   const namespaces = (await listNamespaces()).filter((name) =>
     name.startsWith(describeNamespacePrefix(spec)),
   );

@@ -1,7 +1,9 @@
 // Finds what tests have left on this machine.
-import { globSync, readdirSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+
+import { listLoopDevices } from '../lab/loop-devices.ts';
 
 /** A run gives its processes this variable, with a value of its own. They inherit it, also where they daemonize. */
 export const runVariable = 'MUSTER_TEST_RUN';
@@ -9,7 +11,7 @@ export const runVariable = 'MUSTER_TEST_RUN';
 /** The kernel releases a loop device, and a daemon exits, a moment after its last user. */
 const graceMs = 15_000;
 
-/** A process or a device may go away at any moment. */
+/** A process may go away at any moment. */
 function readIfPresent(file: string): string {
   try {
     return readFileSync(file, 'utf8');
@@ -33,11 +35,9 @@ export function listMountsAndLoopDevices(): readonly string[] {
     .split('\n')
     .map((line) => line.split(' ')[1] ?? '')
     .filter((place) => /^\/(?:(?:var\/)?tmp|run\/netns)\//.test(place));
-  // A glob does not follow the links in /sys/block. The name is needed because files of an unmounted file system all show as "/".
-  const loops = readdirSync('/sys/block').flatMap((name) => {
-    const file = readIfPresent(`/sys/block/${name}/loop/backing_file`).trim();
-    return file === '' ? [] : [`loop device ${name} on ${file}`];
-  });
+  const loops = listLoopDevices().map(
+    ({ device, file }) => `loop device ${path.basename(device)} on ${file}`,
+  );
   return [...mounts.map((place) => `mount ${place}`), ...loops];
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { listLoopDevicesBelow } from '../../../scripts/lab/loop-devices.ts';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { systemClock as clock } from '../../../src/base/clock.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
@@ -54,7 +55,11 @@ export function useCephHosts(driverName: 'ceph' | 'cephfs', name: string = drive
   after(async () => {
     await using _ = stack;
     await eventually(
-      () => [open().m1, open().m2].flatMap(({ test }) => test.findLeftovers()),
+      () =>
+        [open().m1, open().m2].flatMap(({ test }) => [
+          ...test.findLeftovers(),
+          ...listLoopDevicesBelow(test.dataDir),
+        ]),
       (left) => left.length === 0,
     );
   });

@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { provideImage } from '../../../scripts/demo/demo-lab.ts';
 import { findDiskDirectory } from '../../../scripts/lab/find-disk-directory.ts';
+import { listLoopDevicesBelow } from '../../../scripts/lab/loop-devices.ts';
 import type { CommandRunner } from '../../../src/hostagent/exec/command.ts';
 import { cgroupSearch } from '../../../scripts/lab/find-cgroups.ts';
 import type { AgentCommand } from './agent-process.ts';
@@ -112,10 +113,10 @@ export async function createTestHost(name: string): Promise<TestHost> {
     dispose() {
       for (const child of children) child.kill('SIGKILL');
       for (const { pid } of processesOf(dataDir)) killQuietly(pid);
+      for (const device of listLoopDevicesBelow(dataDir)) spawnSync('losetup', ['--detach', device]);
       execFileSync('ip', ['netns', 'delete', namespace]);
       for (const path of cgroupsOf(join(dataDir, 'instances'))) removeCgroup(path);
       for (const mounted of mountsBelow(dataDir)) execFileSync('umount', ['-l', mounted]);
-      for (const loop of loopsBelow(dataDir)) spawnSync('losetup', ['--detach', loop]);
       rmSync(dataDir, { recursive: true, force: true, maxRetries: 5 });
     },
   };
@@ -173,13 +174,6 @@ function mountsBelow(dataDir: string): readonly string[] {
     .split('\n')
     .map((line) => line.split(' ')[1] ?? '')
     .filter((mounted) => mounted.startsWith(`${dataDir}/`));
-}
-
-function loopsBelow(dataDir: string): readonly string[] {
-  return execFileSync('losetup', ['--noheadings', '--output=NAME,BACK-FILE,AUTOCLEAR'], { encoding: 'utf8' })
-    .split('\n')
-    .filter((line) => line.includes(` ${dataDir}/`) && line.endsWith(' 0'))
-    .map((line) => line.replace(/ .*/, ''));
 }
 
 /** What ends at this moment still holds its own, which costs nothing. */
