@@ -1,5 +1,5 @@
 // A release has the layout of a checkout, so that programs find their files in one way: `src/base/release-root.ts`.
-import { cp, link, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { copyFile, cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { privilegeProbe } from '../../src/cli/doctor/probe-privileges.ts';
@@ -9,10 +9,11 @@ import { formatSbom } from './format-sbom.ts';
 /** Fills `release` from a tree that is set up, and from the directory of `buildPrograms`. */
 export async function stageRelease(tree: string, programs: string, release: string): Promise<void> {
   await stagePortableFiles(tree, release);
-  await link(path.join(programs, 'node'), path.join(release, 'node'));
+  // Not hard links, because the release may be on another file system.
+  await copyFile(path.join(programs, 'node'), path.join(release, 'node'));
   for (const name of await readdir(programs))
     if (/^muster-[a-z]+$/.test(name))
-      await link(path.join(programs, name), path.join(release, 'build', name));
+      await copyFile(path.join(programs, name), path.join(release, 'build', name));
 }
 
 /** A release without Node and the helpers. */
