@@ -20,13 +20,17 @@ const unrelatedPaths = [
   /^scripts\/(?:test\/(?!build-environment|levels)|check-release|write-fixture)/,
 ];
 
+/** These reach the packaging code through `npm`, so their files do not name it. */
+const npmRuns = /npm-install|bare-debian|packages|pages/;
+
 export interface CoveringRun extends Pick<Run, 'name'> {
-  /** Its test files, and the TypeScript files in `test/` that they use. */
+  /** Its test files, and the TypeScript files in `test/` and `scripts/` that they use. */
   readonly usedFiles: ReadonlySet<string>;
 }
 
 export function isCoveredBy({ name, usedFiles }: CoveringRun, file: string): boolean {
   if (file.startsWith('test/') && file.endsWith('.ts')) return usedFiles.has(file);
+  if (file.startsWith('scripts/package/')) return usedFiles.has(file) || npmRuns.test(name);
   if (unrelatedPaths.some((paths) => paths.test(file))) return false;
   const area = narrowAreas.find(([paths]) => paths.some((start) => file.startsWith(start)));
   return area === undefined || area[1].test(name);

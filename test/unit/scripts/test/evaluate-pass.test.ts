@@ -12,7 +12,8 @@ const texts = new Map([
   ['test/guest/lvm.ts', "import { b } from '../support/in-guest.ts';"],
   ['test/guest/zfs.ts', "import { c } from '../support/unused.ts';"],
   ['test/support/imported.ts', "spawn('sh', [path.join(import.meta.dirname, 'boot.sh')]);"],
-  ['test/support/boot.sh', 'node "$here/started.ts"'],
+  ['test/support/boot.sh', 'node "$here/started.ts" scripts/package/target.ts'],
+  ['scripts/package/target.ts', ''],
   ['test/support/started.ts', "import { a } from './imported.ts';"],
   ['test/support/in-guest.ts', ''],
   ['test/support/unused.ts', ''],
@@ -37,6 +38,7 @@ describe('scripts/test/evaluate-pass', () => {
       'CHANGELOG.md',
       'docs/how-to/moving.md',
       'web/main.tsx',
+      'scripts/package/write-bundle.ts',
       'src/hostagent/storage/zfs/zfs-driver.ts',
     ];
     assert.equal(evaluatePass(run, pass, after(...others)), undefined);
@@ -50,6 +52,7 @@ describe('scripts/test/evaluate-pass', () => {
     'test/support/in-guest.ts',
     'test/support/boot.sh',
     'scripts/lab/spec.ts',
+    'scripts/package/target.ts',
     'src/new/module.ts',
     'native/shared/host-path.c',
     'crds/instance.yaml',
@@ -70,6 +73,11 @@ describe('scripts/test/evaluate-pass', () => {
     ],
   ] as const)
     it(`lists ${what}`, () => assert.match(evaluatePass(run, given, after()) ?? '', why));
+
+  it('does not count the pass of a run that builds packages through npm after a change of that code', () => {
+    const throughNpm = { name: 'long/hosts/npm-install.test.ts', usedFiles: new Set<string>() };
+    assert.match(evaluatePass(throughNpm, pass, after('scripts/package/target.ts')) ?? '', /changed since/);
+  });
 
   it('narrows only paths that exist', () => {
     const gone = narrowAreas.flatMap(([paths]) => paths).filter((one) => !existsSync(path.join(root, one)));
