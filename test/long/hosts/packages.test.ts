@@ -82,7 +82,9 @@ describe('long: packages', function () {
     await importBusybox(host);
     assert.match(await host.run('muster launch busybox web; muster exec web -- hostname'), /^web$/m);
     await follow('Remove');
-    const left = `find /etc /usr /var /run -xdev -ipath '*muster*' ! -path '/run/lxc/*' ! -path '/etc/apt/*' ! -path '/var/*/apt/*'
+    // The reader's folder is in /var/tmp where /tmp is a tmpfs, as on Debian 13.
+    const left = `find /etc /usr /var /run -xdev -ipath '*muster*' ! -path '/run/lxc/*' ! -path '/etc/apt/*' ! -path '/var/*/apt/*' \\
+        ! -path '${path.dirname(lab.sharedDirectory)}' ! -path '${lab.sharedDirectory}'
       pgrep -af '[m]uster[-/]' || true; ip -br link | grep -v '^lo \\|^eth0@' || true; nft list tables`;
     const audit = ['', '/audit', '/audit/audit.log'].map((name) => `/var/lib/muster${name}\n`);
     assert.equal(await host.run('bash', { input: left }), audit.join(''));
