@@ -3,7 +3,7 @@ import { split, type Section } from './command-lines.ts';
 /**
  * Lines whose effects are compared, not their messages. `cli` is `lxc`, and then `muster`; `lxc` itself only prepares and
  * looks. After each line, the test lists the client's directory, and `/work` in each running instance.
- * A line may end with the command under which `docs/coming-from/lxd.md` names its difference.
+ * A line may end with the subcommand under which `docs/coming-from/lxd.md` names its difference.
  */
 export const effectSections: readonly Section[] = [
   {
@@ -27,7 +27,7 @@ export const effectSections: readonly Section[] = [
       cli file push site f1/tmp/plain
       cli file push absent f1/work/absent
       echo piped | cli file push - f1/work/piped --mode 600
-      echo piped | cli file push - f1/work/open # differs: muster file push -
+      echo piped | cli file push - f1/work/open # differs: file push -
       cli file delete f1/work/one
       cli file delete f1/work/one
       cli file delete f1/work/site`),
@@ -39,12 +39,12 @@ export const effectSections: readonly Section[] = [
       cli file pull f1/work/index.html in
       cli file pull f1/work/index.html f1/work/piped in/
       echo longer text >in/old; chmod 644 in/old; cli file pull f1/work/two in/old
-      cli file pull f1/work/site/link in/followed # differs: muster file pull
+      cli file pull f1/work/site/link in/followed # differs: file pull
       cli file pull f1/work/site in/plain
-      cli file pull -r f1/work/www in # differs: muster file pull -r
+      cli file pull -r f1/work/www in # differs: file pull -r
       lxc exec f1 -- rm /work/site/link; cli file pull -r f1/work/site in
       mkdir slash; cli file pull -r f1/work/site/ slash/
-      cli file pull -r f1/work/site missing # differs: muster file pull -r
+      cli file pull -r f1/work/site missing # differs: file pull -r
       cli file pull -p f1/work/two x/y/z
       cli file pull f1/work/absent in/absent
       rm -rf ./*; lxc exec f1 -- sh -c 'rm -r /work; mkdir /work'`),
@@ -75,14 +75,14 @@ export const effectSections: readonly Section[] = [
     lines: split(String.raw`
       cli snapshot f1 good; lxc exec f1 -- rm /work/stdin; cli restore f1 good
       cli snapshot f1 good
-      cli copy f1 f2; lxc list f2 -c nsS -f csv # differs: muster copy
+      cli copy f1 f2; lxc list f2 -c nsS -f csv # differs: copy
       cli copy f1/good f3; cli start f3; lxc list f3 -c nsS -f csv
       cli delete f3
       cli stop f3 --force; cli rename f3 f4; cli start f4
       cli delete f2 f4 --force; lxc list -c n -f csv
       cli publish f1/good --alias night; cli launch night f5
       cli image export night night; for f in night*; do tar tf $f | grep -E '^(metadata.yaml|rootfs/work/env)$'; done; rm night*
-      lxc image export night night >/dev/null; ls; cli image delete night # differs: muster image delete
+      lxc image export night night >/dev/null; ls; cli image delete night # differs: image delete
       lxc delete --force f5; lxc image delete night >/dev/null 2>&1; cli image import night.tar.gz --alias again; rm night*
       cli launch again f6
       cli delete f1/good; lxc list f1 -c S -f csv
