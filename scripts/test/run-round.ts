@@ -9,7 +9,8 @@ import { digestFiles, durations, failures, lastPasses } from './records.ts';
 import { runByWeight } from './run-by-weight.ts';
 import { runMocha, type Interruption, type Outcome } from './run-mocha.ts';
 import { weigh, weightPerCpu } from './weights.ts';
-import { findLasting, listProcessesOf } from './leftovers.ts';
+import { findLasting, listMountsAndLoopDevices, listProcessesOf } from './leftovers.ts';
+import { trackPendingPasses, type PendingPasses } from './pending-passes.ts';
 
 export interface Round {
   readonly options: TestOptions;
@@ -24,9 +25,11 @@ export interface Round {
 export async function runRound(runs: readonly Run[], round: Round): Promise<ReadonlyMap<Run, Outcome>> {
   const { options, interruption } = round;
   const outcomes = new Map<Run, Outcome>();
+  const pending = trackPendingPasses(listMountsAndLoopDevices);
   async function start(run: Run): Promise<void> {
     if (interruption.stop.aborted) return;
-    const { seconds, ...outcome } = await runAndRecord(run, round);
+    const { seconds, ...outcome } = await runAndRecord(run, round, pending);
+    await pending.recordClean();
     outcomes.set(run, outcome);
     const end = `${run.name} took ${seconds.toFixed(1)} s (${outcomes.size} of ${runs.length})`;
     // All at once, so that the output of one run stays together.
@@ -40,38 +43,58 @@ export async function runRound(runs: readonly Run[], round: Round): Promise<Read
     start,
   );
   for (const run of runs.filter(({ level }) => level.isTimed)) await start(run);
+  await findLasting(() => [...pending.listSuspects().keys()]);
+  const suspects = pending.listSuspects();
+  await pending.recordClean();
+  for (const [run, outcome] of outcomes) {
+    const left = suspects.get(run.name);
+    if (left === undefined) continue;
+    failures.set(run.name, round.seedOf(run));
+    outcomes.set(run, withLeftovers({ ...outcome, output: '' }, 'this run, or one beside it,', left));
+  }
   return outcomes;
 }
 
-function withLeftovers(outcome: Outcome, left: readonly string[]): Outcome {
+function withLeftovers(outcome: Outcome, who: string, left: readonly string[]): Outcome {
   if (left.length === 0) return outcome;
-  const output = `${outcome.output}\ntest: this run has left behind:\n${left.join('\n')}\n`;
+  const output = `${outcome.output}\ntest: ${who} has left behind:\n${left.join('\n')}\n`;
   return { ...outcome, output, failed: outcome.failed + 1 };
 }
 
-async function runAndRecord(run: Run, round: Round): Promise<Outcome & { readonly seconds: number }> {
+async function runAndRecord(
+  run: Run,
+  round: Round,
+  pending: PendingPasses,
+): Promise<Outcome & { readonly seconds: number }> {
   const { options, interruption, passedRuns } = round;
   const { name, level } = run;
   const seed = round.seedOf(run);
   const recordedSeconds = durations.read()[name];
   // Read first, because a file may be edited while it runs.
   const files = level.isLong ? digestFiles(run) : undefined;
+  // An earlier pass no longer counts, and this one only once nothing is left.
+  if (level.isLong) await passedRuns?.record(name, undefined);
+  const before = listMountsAndLoopDevices();
   console.log(`test: started ${name}`);
   const startedMs = performance.now();
   const mark = randomUUID();
   const ended = await runMocha(run, { seed, recordedSeconds, mark }, interruption);
   const seconds = (performance.now() - startedMs) / 1000;
-  const outcome = level.isLong ? withLeftovers(ended, await findLasting(() => listProcessesOf(mark))) : ended;
+  const processes = level.isLong ? await findLasting(() => listProcessesOf(mark)) : [];
+  const outcome = withLeftovers(ended, 'this run', processes);
   const hasPassed = outcome.failed === 0;
   if (!interruption.stop.aborted) failures.set(name, hasPassed ? undefined : seed);
-  if (level.isLong) await passedRuns?.record(name, hasPassed ? outcome.passed : undefined);
   if (hasPassed && options.record) durations.set(name, Math.ceil(seconds));
   if (hasPassed && files !== undefined) {
     // Tests load files while they run, so an edit in the meantime leaves it open what was tested.
     const commit = (await readCleanCommit(root)) === round.commit ? round.commit : undefined;
     const at = `${new Date().toISOString().slice(0, 16)}Z`;
-    lastPasses.set(name, { at, ...(commit !== undefined && { commit }), files });
-    if (recordedSeconds === undefined) durations.set(name, Math.ceil(seconds));
+    const record = async (): Promise<void> => {
+      lastPasses.set(name, { at, ...(commit !== undefined && { commit }), files });
+      if (recordedSeconds === undefined) durations.set(name, Math.ceil(seconds));
+      await passedRuns?.record(name, outcome.passed);
+    };
+    pending.add({ name, before, record });
   }
   return { ...outcome, seconds };
 }

@@ -11,6 +11,11 @@ import { createScratchCheckout } from '../../support/scratch-checkout.ts';
 // As root in a default Docker container.
 const unprivileged = ['setpriv', '--bounding-set=-sys_admin,-net_admin', '--inh-caps=-sys_admin,-net_admin'];
 const runner = [process.execPath, 'scripts/test.ts'];
+// The runner would take the mounts and loop devices of the tests beside this one for leftovers.
+const hideLoopDevices = 'mount -t tmpfs none /sys/block && exec "$@"';
+const isolatedRunner = ['unshare', '--mount', 'sh', '-c', hideLoopDevices, 'sh', ...runner];
+const leavingMount = `import { execSync } from 'node:child_process';
+  it('leaves a mount', () => void execSync('mkdir left && mount -t tmpfs none left'));`;
 const passing = "it('passes', () => {});";
 const failingSecondTime = `import { appendFileSync, readFileSync } from 'node:fs';
   it('fails the second time', () => {
@@ -87,11 +92,22 @@ describe('npm test and npm start, in a checkout with tiny tests and without Git'
   it('records that a long test passed, and schedules it last until its file changes', async () => {
     const list = async () => (await run(...runner, '--suite=long', '--list')).stdout;
     for (const name of ['a', 'b']) await write(`test/slow/${name}.test.ts`, passing);
-    assert.equal((await run(...runner, '--suite=long', '--minutes=1', '--lanes=1')).code, 0);
+    assert.equal((await run(...isolatedRunner, '--suite=long', '--minutes=1', '--lanes=1')).code, 0);
     assert.equal(await list(), 'slow/b.test.ts\nslow/a.test.ts\n');
-    assert.equal((await run(...runner, 'slow/b.test.ts')).code, 0);
+    assert.equal((await run(...isolatedRunner, 'slow/b.test.ts')).code, 0);
     assert.equal(await list(), 'slow/a.test.ts\nslow/b.test.ts\n');
     await write('test/slow/b.test.ts', passing + passing);
     assert.equal(await list(), 'slow/b.test.ts\nslow/a.test.ts\n');
+  });
+
+  it('fails a long test that leaves a mount, and records only the passes of the others', async () => {
+    for (const name of ['a', 'c']) await write(`test/slow/${name}.test.ts`, passing);
+    await write('test/slow/b.test.ts', leavingMount);
+    const { code, stdout } = await run(...isolatedRunner, '--suite=long', '--lanes=1');
+    assert.match(stdout, /failed: slow\/b\.test\.ts .*\n+test: .* has left behind:\nmount \S+\/left\n/);
+    assert.equal(code, 1);
+    const passes = JSON.parse(await read('test/last-passes.json')) as object;
+    assert.deepEqual(Object.keys(passes), ['slow/a.test.ts', 'slow/c.test.ts']);
+    assert.equal((await run(...runner, '--failed', '--list')).stdout, 'slow/b.test.ts\n');
   });
 });
