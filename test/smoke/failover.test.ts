@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { describeHub } from '../../scripts/lab/spec.ts';
 import { namespaces } from '../../src/api/builtin.ts';
@@ -13,9 +12,10 @@ import { runMuster } from '../support/clients/run-muster.ts';
 import type { TestCluster } from '../support/cluster.ts';
 import { useLinkedClusters } from '../support/clusters/linked-clusters.ts';
 import { eventually } from '../support/eventually.ts';
+import { cutPowerWhenFenced, holdPlugOn } from '../support/workloads/fence-plug.ts';
 import { applyImage, applyInstances } from '../support/workloads/instances.ts';
 import { runInside } from '../support/workloads/moves.ts';
-import { assertNeverTwice, cutPower, letIn, untilStates } from '../support/workloads/replication.ts';
+import { assertNeverTwice, letIn, untilStates } from '../support/workloads/replication.ts';
 
 describe('smoke: automatic failover to a standby cluster after it fences the leader cluster', function () {
   this.timeout(400_000);
@@ -88,20 +88,13 @@ describe('smoke: automatic failover to a standby cluster after it fences the lea
   });
 
   it('promotes nothing while the host stays on, and returns to standby when the link is back', async () => {
-    const stuck = new AbortController();
-    const holding = (async () => {
-      while (await sleep(200, !stuck.signal.aborted))
-        if ((await readFile(plug(), 'utf8')) === 'off') await writeFile(plug(), 'on');
-    })();
-    try {
+    {
+      await using _held = holdPlugOn(plug());
       await giveSecret();
       await untilSaid(/^Fencing: cannot verify that member n1 is off/);
       await assertNothingPromoted();
       await wire('up');
       await untilSaid(/^Armed/);
-    } finally {
-      stuck.abort();
-      await holding;
     }
     await assertNothingPromoted();
   });
@@ -110,11 +103,8 @@ describe('smoke: automatic failover to a standby cluster after it fences the lea
     const { a, b } = open();
     const cutMs = Date.now();
     await wire('down');
-    await eventually('the power cut', 150_000, async () =>
-      assert.equal(await readFile(plug(), 'utf8'), 'off'),
-    );
-    assert(Date.now() - cutMs > 30_000);
-    await cutPower(a);
+    const fencedAtMs = await cutPowerWhenFenced(a, plug());
+    assert(fencedAtMs - cutMs > 30_000);
     await untilStates(b, { web: 'Running' });
     console.log(`      running again ${Math.round((Date.now() - cutMs) / 1_000)} s after the cut`);
     assert.equal(await runInside(b, 'web', 'cat /note; echo second >/note'), 'first\n');

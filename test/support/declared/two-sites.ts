@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFile, symlink, writeFile } from 'node:fs/promises';
+import { symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { runCommand } from '../../../scripts/lab/run-command.ts';
@@ -23,9 +23,10 @@ import {
 } from '../clusters/linked-clusters.ts';
 import { eventually } from '../eventually.ts';
 import { startGitServer, type GitFiles, type GitServer } from '../servers/git-server.ts';
+import { cutPowerWhenFenced } from '../workloads/fence-plug.ts';
 import { buildImage } from '../workloads/instances.ts';
 import { runInside } from '../workloads/moves.ts';
-import { cutPower, untilStates } from '../workloads/replication.ts';
+import { untilStates } from '../workloads/replication.ts';
 import { push, runFromGit, type DeclaredSite } from './declared-site.ts';
 import {
   build,
@@ -150,10 +151,7 @@ export function useTwoSites({ startStandby, ...options }: TwoSitesOptions): () =
         }),
       async losePrimary() {
         await wire('down');
-        await eventually('the power cut', 150_000, async () =>
-          assert.equal(await readFile(plug, 'utf8'), 'off'),
-        );
-        await cutPower(a);
+        await cutPowerWhenFenced(a, plug);
       },
       async powerOnPrimary() {
         await writeFile(plug, 'on');
