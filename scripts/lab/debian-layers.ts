@@ -79,7 +79,9 @@ interface RunOptions {
 
 /** Runs a shell script as root of that system; answers what it printed. */
 export async function runOnStack(stack: Stack, script: string, options: RunOptions = {}): Promise<string> {
-  const scratch = await mkdtemp(path.join(await realpath(treesDirectory), 'run-'));
+  // overlayfs wants its work directory on the file system of the upper one.
+  const parent = options.upper === undefined ? treesDirectory : path.dirname(options.upper);
+  const scratch = await mkdtemp(path.join(await realpath(parent), 'run-'));
   const { args = [], shared = '', upper = path.join(scratch, 'upper') } = options;
   const namespaces = ['--mount', '--uts', '--ipc', '--pid', '--fork', '--kill-child'];
   const entered = ['sh', '-euc', enterScript, 'enter', stack.join(':'), upper, scratch, shared, script];
