@@ -15,7 +15,9 @@ export async function identifyProcess(pid: number): Promise<ProcessIdentity | un
     // The command name in parentheses may hold blanks; the fields after it do not. Field 22 is the start time.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const startTicks = fields[19];
-    return fields[0] === 'Z' || startTicks === undefined ? undefined : { pid, startTicks };
+    // Field 20 counts the threads. The first is a zombie while the others, such as QEMU's, still keep the cgroup busy.
+    const hasEnded = fields[0] === 'Z' && Number(fields[17]) <= 1;
+    return hasEnded || startTicks === undefined ? undefined : { pid, startTicks };
   } catch {
     // The process is gone, which is what the caller asks about.
     return undefined;
