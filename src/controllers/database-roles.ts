@@ -43,6 +43,7 @@ export function createRoleController(
       holderOf(node, clusterView, {
         isPassedOver: isPassedOver(node.name),
         isLeaving: leaving.has(node.name),
+        isUnfitToLead: node.role === 'voter' && !database.canTakeOver(node.name),
       }),
     );
     const change = nextRoleChange(holders, clusterView.settings());
@@ -169,7 +170,7 @@ function subscribeToReasons(
 function holderOf(
   { name, role, isLeader }: DatabaseNode,
   clusterView: ClusterView,
-  standing: Pick<RoleHolder, 'isLeaving' | 'isPassedOver'>,
+  standing: Pick<RoleHolder, 'isLeaving' | 'isPassedOver' | 'isUnfitToLead'>,
 ): RoleHolder {
   const member = clusterView.informers.members.get(name);
   const { evacuated, roles, failureDomain } = memberSettings(member?.spec ?? { address: '' });

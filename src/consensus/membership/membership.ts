@@ -65,6 +65,11 @@ export interface Membership {
   assignRole(name: string, role: DatabaseRole, signal: AbortSignal): Promise<void>;
   transferLeadership(to: string, signal: AbortSignal): Promise<void>;
   /**
+   * Whether the leader hears the member in this term, and no recent transfer to it has failed. Ask before each transfer,
+   * because one that fails still ends the term.
+   */
+  canTakeOver(member: string): boolean;
+  /**
    * Returns the milliseconds since the leader last heard from each member. Members not heard in this term are absent.
    * Empty on followers.
    */

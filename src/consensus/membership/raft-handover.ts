@@ -25,7 +25,6 @@ const leaveLimitMs = 15_000;
 // Includes the time to connect to a candidate that has just come back.
 const replaceLimitMs = 6_000;
 const handOverLimitMs = 3_000;
-const successorSilenceMs = 3_000; // a voter that was silent for longer would not take over
 
 /** Hands over a member's Raft duties before it stops. No method rejects, because the member stops in any case. */
 export class RaftHandover {
@@ -86,7 +85,6 @@ export class RaftHandover {
     const { clock, membership, followers, isWitness } = this.#options;
     using deadline = createDeadline(clock, handOverLimitMs, 'handing leadership over');
     const nodes = await membership.listNodes(deadline.signal);
-    const heard = membership.lastHeard();
     const voters = nodes
       .filter(({ role, isLeader }) => role === 'voter' && !isLeader)
       .map(({ name }) => name);
@@ -94,7 +92,7 @@ export class RaftHandover {
     // would lose its first election.
     const candidates = followers().filter((name) => {
       const isStaying = !membership.departures.names.has(name);
-      return isStaying && voters.includes(name) && (heard.get(name) ?? Infinity) < successorSilenceMs;
+      return isStaying && voters.includes(name) && membership.canTakeOver(name);
     });
     const successor = candidates.find((name) => isWitness?.(name) !== true) ?? candidates[0];
     if (successor !== undefined) await membership.transferLeadership(successor, deadline.signal);

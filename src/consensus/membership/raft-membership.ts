@@ -6,6 +6,7 @@ import { ConsensusError } from '../consensus-error.ts';
 import type { LeadershipManager } from '../store/leading/leadership-manager.ts';
 import type { WritableStore } from '../store/writable-store.ts';
 import type { AnnouncedShutdowns } from './departures.ts';
+import { FailedSuccessors } from './failed-successors.ts';
 import type {
   DatabaseNode,
   DatabaseRole,
@@ -39,6 +40,7 @@ export interface RaftMembershipOptions {
 }
 
 const transferLimitMs = 5_000;
+const successorSilenceMs = 3_000; // a voter that was silent for longer would not take over
 
 /**
  * Changes the peer directory in the store and the Raft configuration in dqlite, in an order that survives a crash
@@ -49,11 +51,13 @@ export class RaftMembership implements Membership {
   readonly departures: AnnouncedShutdowns;
   readonly #options: RaftMembershipOptions;
   readonly #listeners = new Set<() => void>();
+  readonly #failedSuccessors: FailedSuccessors;
 
   constructor(options: RaftMembershipOptions) {
     this.#options = options;
     this.peers = options.peers;
     this.departures = options.departures;
+    this.#failedSuccessors = new FailedSuccessors(options.clock);
   }
 
   async listNodes(signal: AbortSignal): Promise<readonly DatabaseNode[]> {
@@ -189,7 +193,14 @@ export class RaftMembership implements Membership {
   async #handOver(name: string, id: string, database: ConfigurationChanges): Promise<void> {
     const { keeper, clock } = this.#options;
     using deadline = createDeadline(clock, transferLimitMs, `transferring leadership to member ${name}`);
-    await keeper.handOver(name, () => database.transfer(id, deadline.signal));
+    await keeper.handOver(name, () =>
+      this.#failedSuccessors.attempt(name, () => database.transfer(id, deadline.signal)),
+    );
+  }
+
+  canTakeOver(member: string): boolean {
+    const silenceMs = this.lastHeard().get(member) ?? Infinity;
+    return silenceMs < successorSilenceMs && !this.#failedSuccessors.has(member);
   }
 
   findRelay(member: string): string | undefined {
@@ -290,13 +301,14 @@ export class RaftMembership implements Membership {
    */
   async #leaveOffice(peer: Peer, database: ConfigurationChanges, signal: AbortSignal): Promise<void> {
     if (peer.id !== this.#options.self.id) return;
-    const voters = (await database.cluster(signal)).filter(({ role }) => role === 'voter');
-    const successor = voters.find(({ id }) => id !== peer.id);
+    const others = (await database.cluster(signal))
+      .filter(({ id, role }) => role === 'voter' && id !== peer.id)
+      .map(({ id, address }) => ({ id, name: this.peers.findById(id)?.name ?? address }));
+    const successor = others.find(({ name }) => this.canTakeOver(name)) ?? others[0];
     if (successor === undefined) {
       throw new ConsensusError('NoQuorum', `taking the vote of ${peer.name}, the only voter`);
     }
-    const successorName = this.peers.findById(successor.id)?.name ?? successor.address;
-    await this.#handOver(successorName, successor.id, database);
+    await this.#handOver(successor.name, successor.id, database);
     throw new ConsensusError('NotLeader', `changing the role of ${peer.name}, which handed leadership over`);
   }
 

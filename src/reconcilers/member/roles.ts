@@ -124,7 +124,9 @@ function addLeadingVoter({
 /** A witness can win an election, because it may have the only current log. It leads only until another voter can. */
 function moveLeadership({ leader, onlineVoters, isEligible }: RoleView): RoleChange | undefined {
   if (leader === undefined || (isEligible(leader) && leader.isWitness !== true)) return undefined;
-  const others = onlineVoters.filter((voter) => voter !== leader && !voter.isPassedOver && isEligible(voter));
+  const others = onlineVoters.filter(
+    (voter) => voter !== leader && !voter.isPassedOver && voter.isUnfitToLead !== true && isEligible(voter),
+  );
   const successor =
     others.find(({ isWitness }) => isWitness !== true) ?? (isEligible(leader) ? undefined : others[0]);
   if (successor === undefined) return undefined;

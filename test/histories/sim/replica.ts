@@ -175,6 +175,7 @@ export class Replica {
           for (const changed of listeners) changed();
         }),
       transferLeadership: (to) => onLeader(() => handOver(({ name }) => name === to)),
+      canTakeOver: (name) => raft.isHeard(name),
       findRelay: () => undefined,
       lastHeard: () =>
         new Map(

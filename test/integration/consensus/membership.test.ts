@@ -101,6 +101,22 @@ describe('consensus/membership', function () {
     await mustCommit(leader.consensus.store, [put('/rest', 'x')]);
   });
 
+  it('hands leadership to a voter that it hears, and not to the first', async () => {
+    await cluster.promoteAll();
+    const leader = await cluster.leader();
+    const { membership } = leader.consensus;
+    const [lost, heard] = cluster.members.filter((one) => one !== leader);
+    assert(lost !== undefined && heard !== undefined);
+    await lost.stop();
+    await waitUntil(() => {
+      assert(!membership.canTakeOver(lost.self.name) && membership.canTakeOver(heard.self.name));
+    });
+    await assert.rejects(
+      membership.assignRole(leader.self.name, 'spare', deadline()),
+      /handed leadership over/,
+    );
+  });
+
   it('refuses a second member of the same name', async () => {
     const { membership } = (await cluster.leader()).consensus;
     const impostor = { ...member('n2').self, id: '77' };

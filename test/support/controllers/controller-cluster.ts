@@ -181,6 +181,7 @@ export function createDatabase(
       return Promise.resolve();
     },
     transferLeadership: () => Promise.reject(new Error('nobody leads but a')),
+    canTakeOver: () => true,
     remove(name) {
       nodes.delete(name);
       return Promise.resolve();

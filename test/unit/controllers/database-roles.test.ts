@@ -28,10 +28,11 @@ interface Given {
   /** Milliseconds of silence; absent means that it was never heard. */
   readonly silence?: Record<string, number>;
   readonly fails?: (member: string) => boolean;
+  readonly witness?: string;
 }
 
 /** Real members and rules over a database that is a list. */
-function start({ roles, silence = {}, fails = () => false }: Given) {
+function start({ roles, silence = {}, fails = () => false, witness }: Given) {
   const clock = new FakeClock();
   const log: string[] = [];
   const departures = new AnnouncedShutdowns(clock);
@@ -51,7 +52,11 @@ function start({ roles, silence = {}, fails = () => false }: Given) {
       nodes.set(member, role);
       return Promise.resolve();
     },
-    transferLeadership: () => Promise.resolve(),
+    transferLeadership(member: string) {
+      log.push(`${member} leads`);
+      return new Promise<void>(() => undefined); // the term ends
+    },
+    canTakeOver: (member: string) => member in silence,
     remove: () => Promise.resolve(),
     lastHeard: () => new Map(Object.entries(silence)),
     departures,
@@ -77,7 +82,9 @@ function start({ roles, silence = {}, fails = () => false }: Given) {
     cephDisks: none,
     fenceDevices: none,
     snapshots: none,
-    members: fixed(...names.map((name) => buildMember(name))),
+    members: fixed(
+      ...names.map((name) => buildMember(name, { spec: { roles: name === witness ? ['witness'] : [] } })),
+    ),
   } as unknown as ControllerInformers; // -- empty caches are of every kind
   const view = createDatabaseView({ database, clock, memberName: names[0] ?? '' });
   const world = createClusterView(informers, view, compilePlacementExpression);
@@ -129,6 +136,15 @@ describe('controllers/database-roles', () => {
     assert.deepEqual(log, []);
     await pass(4_000);
     assert.deepEqual(log, ['d voter', 'c spare']);
+  });
+
+  it('hands the leadership only to a voter that can take over, although another still counts as online', async () => {
+    const { log, pass, silence } = start({ roles: { a: 'voter', b: 'voter', c: 'voter' }, witness: 'a' });
+    await pass(500);
+    assert.deepEqual(log, []);
+    silence['c'] = 0;
+    await pass(2_500);
+    assert.deepEqual(log, ['c leads']);
   });
 
   it('queries the database only after a change, and periodically', async () => {
