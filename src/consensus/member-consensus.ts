@@ -316,6 +316,7 @@ class MemberConsensus implements Consensus {
         const nodes = await membership.listNodes(signal);
         return nodes.filter(({ role }) => role === 'voter').map(({ name }) => name);
       },
+      canTakeOver: (name) => membership.canTakeOver(name),
       handOver: (to, signal) => membership.transferLeadership(to, signal),
     });
   }

@@ -65,8 +65,8 @@ export interface Membership {
   assignRole(name: string, role: DatabaseRole, signal: AbortSignal): Promise<void>;
   transferLeadership(to: string, signal: AbortSignal): Promise<void>;
   /**
-   * Whether the leader hears the member in this term, and no recent transfer to it has failed. Ask before each transfer,
-   * because one that fails still ends the term.
+   * Whether the leader hears the member in this term, and has not lately tried a transfer to it. Ask before each transfer
+   * that may be repeated, because one that fails still ends the term.
    */
   canTakeOver(member: string): boolean;
   /**

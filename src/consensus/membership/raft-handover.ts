@@ -25,6 +25,8 @@ const leaveLimitMs = 15_000;
 // Includes the time to connect to a candidate that has just come back.
 const replaceLimitMs = 6_000;
 const handOverLimitMs = 3_000;
+/** A voter that was silent for longer would not take over. */
+export const successorSilenceMs = 3_000;
 
 /** Hands over a member's Raft duties before it stops. No method rejects, because the member stops in any case. */
 export class RaftHandover {
@@ -85,14 +87,16 @@ export class RaftHandover {
     const { clock, membership, followers, isWitness } = this.#options;
     using deadline = createDeadline(clock, handOverLimitMs, 'handing leadership over');
     const nodes = await membership.listNodes(deadline.signal);
+    const heard = membership.lastHeard();
     const voters = nodes
       .filter(({ role, isLeader }) => role === 'voter' && !isLeader)
       .map(({ name }) => name);
+    // A recent successor is a candidate too, because a member that stops cannot repeat the attempt.
     // Prefer the longest-connected follower. A node that has just returned may not yet have reached the other voters, and
     // would lose its first election.
     const candidates = followers().filter((name) => {
       const isStaying = !membership.departures.names.has(name);
-      return isStaying && voters.includes(name) && membership.canTakeOver(name);
+      return isStaying && voters.includes(name) && (heard.get(name) ?? Infinity) < successorSilenceMs;
     });
     const successor = candidates.find((name) => isWitness?.(name) !== true) ?? candidates[0];
     if (successor !== undefined) await membership.transferLeadership(successor, deadline.signal);

@@ -6,7 +6,6 @@ import { ConsensusError } from '../consensus-error.ts';
 import type { LeadershipManager } from '../store/leading/leadership-manager.ts';
 import type { WritableStore } from '../store/writable-store.ts';
 import type { AnnouncedShutdowns } from './departures.ts';
-import { FailedSuccessors } from './failed-successors.ts';
 import type {
   DatabaseNode,
   DatabaseRole,
@@ -24,6 +23,8 @@ import {
   tombstonesPrefix,
   type RemovalState,
 } from './peer-entry.ts';
+import { successorSilenceMs } from './raft-handover.ts';
+import { RecentSuccessors } from './recent-successors.ts';
 import { type ConfigurationChanges, retryConcurrentChanges } from './retry-concurrent-changes.ts';
 
 export interface RaftMembershipOptions {
@@ -40,7 +41,6 @@ export interface RaftMembershipOptions {
 }
 
 const transferLimitMs = 5_000;
-const successorSilenceMs = 3_000; // a voter that was silent for longer would not take over
 
 /**
  * Changes the peer directory in the store and the Raft configuration in dqlite, in an order that survives a crash
@@ -51,13 +51,13 @@ export class RaftMembership implements Membership {
   readonly departures: AnnouncedShutdowns;
   readonly #options: RaftMembershipOptions;
   readonly #listeners = new Set<() => void>();
-  readonly #failedSuccessors: FailedSuccessors;
+  readonly #recentSuccessors: RecentSuccessors;
 
   constructor(options: RaftMembershipOptions) {
     this.#options = options;
     this.peers = options.peers;
     this.departures = options.departures;
-    this.#failedSuccessors = new FailedSuccessors(options.clock);
+    this.#recentSuccessors = new RecentSuccessors(options.clock);
   }
 
   async listNodes(signal: AbortSignal): Promise<readonly DatabaseNode[]> {
@@ -193,14 +193,13 @@ export class RaftMembership implements Membership {
   async #handOver(name: string, id: string, database: ConfigurationChanges): Promise<void> {
     const { keeper, clock } = this.#options;
     using deadline = createDeadline(clock, transferLimitMs, `transferring leadership to member ${name}`);
-    await keeper.handOver(name, () =>
-      this.#failedSuccessors.attempt(name, () => database.transfer(id, deadline.signal)),
-    );
+    this.#recentSuccessors.add(name);
+    await keeper.handOver(name, () => database.transfer(id, deadline.signal));
   }
 
   canTakeOver(member: string): boolean {
     const silenceMs = this.lastHeard().get(member) ?? Infinity;
-    return silenceMs < successorSilenceMs && !this.#failedSuccessors.has(member);
+    return silenceMs < successorSilenceMs && !this.#recentSuccessors.has(member);
   }
 
   findRelay(member: string): string | undefined {
@@ -304,9 +303,12 @@ export class RaftMembership implements Membership {
     const others = (await database.cluster(signal))
       .filter(({ id, role }) => role === 'voter' && id !== peer.id)
       .map(({ id, address }) => ({ id, name: this.peers.findById(id)?.name ?? address }));
-    const successor = others.find(({ name }) => this.canTakeOver(name)) ?? others[0];
-    if (successor === undefined) {
+    if (others.length === 0) {
       throw new ConsensusError('NoQuorum', `taking the vote of ${peer.name}, the only voter`);
+    }
+    const successor = others.find(({ name }) => this.canTakeOver(name));
+    if (successor === undefined) {
+      throw new ConsensusError('Busy', `waiting for a voter that can take the leadership from ${peer.name}`);
     }
     await this.#handOver(successor.name, successor.id, database);
     throw new ConsensusError('NotLeader', `changing the role of ${peer.name}, which handed leadership over`);

@@ -22,6 +22,7 @@ export interface SpaceGuardOptions {
   /** Returns the followers' levels, while this member leads. */
   readonly levels: () => ReadonlyMap<string, DiskLevel>;
   readonly listVoters: (signal: AbortSignal) => Promise<readonly string[]>;
+  readonly canTakeOver: (member: string) => boolean;
   readonly handOver: (to: string, signal: AbortSignal) => Promise<void>;
 }
 
@@ -43,7 +44,6 @@ export class SpaceGuard {
   #cancelLook: (() => void) | undefined;
   #looking: Promise<void> | undefined;
   #handedOverMs = -Infinity;
-  #lastSuccessor: string | undefined;
   #inherited: DiskLevel = 'ok';
 
   constructor(options: SpaceGuardOptions) {
@@ -119,8 +119,8 @@ export class SpaceGuard {
     if (this.#isLeading() && !this.#isInheriting()) announce(level);
     if (level !== before && level === 'ok') logger.info({}, 'writes of any size are accepted again');
     else if (level !== before) logger.warn({ level, short }, 'writes rejected: not enough free disk space');
-    // Avoid the previous choice, because the node of a member whose disk was recently full may not be running yet.
-    const successor = successors.find((name) => name !== this.#lastSuccessor) ?? successors[0];
+    // The node of a member whose disk was recently full may not be running yet, so a transfer can fail.
+    const successor = successors.find((name) => this.#options.canTakeOver(name));
     if (successor !== undefined) await this.#handOver(successor);
   }
 
@@ -146,7 +146,6 @@ export class SpaceGuard {
     const { clock, logger, handOver, gauge } = this.#options;
     if (clock.monotonicMs() - this.#handedOverMs < handOverPauseMs) return;
     this.#handedOverMs = clock.monotonicMs();
-    this.#lastSuccessor = successor;
     logger.warn(
       { successor, disk: describeFreeSpace(gauge.report) },
       "handing leadership over: this member's disk is nearly full",

@@ -11,7 +11,7 @@ export interface DatabaseControl {
   listNodes(signal: AbortSignal): Promise<readonly DatabaseNode[]>;
   assignRole(member: string, role: DatabaseRole, signal: AbortSignal): Promise<void>;
   transferLeadership(to: string, signal: AbortSignal): Promise<void>;
-  /** Whether this leader hears the member, and no recent transfer to it has failed, in this term or an earlier one. */
+  /** Whether this leader hears the member, and has not lately tried a transfer to it, in this term or an earlier one. */
   canTakeOver(member: string): boolean;
   /** Removes the member permanently. Its host then resets itself, unless the removal is forced. */
   remove(member: string, signal: AbortSignal, manner: RemovalOptions): Promise<void>;

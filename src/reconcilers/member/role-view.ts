@@ -20,7 +20,7 @@ export interface RoleHolder {
   readonly isLeaving: boolean;
   /** A role change for it just failed, so it keeps its role and other candidates are tried first. */
   readonly isPassedOver: boolean;
-  /** A transfer of the leadership to it would probably fail. A new leader takes a member for online before it has heard it. */
+  /** It cannot take over the leadership now. A new leader counts a member as online before it has heard it. */
   readonly isUnfitToLead?: boolean;
   /** The member has the role `control-plane`. */
   readonly isControlPlane: boolean;

@@ -121,15 +121,19 @@ function addLeadingVoter({
   return assign(voterCandidates.find(mayLead), 'voter', `leader ${leader.name} is a witness`);
 }
 
+/** Returns the voters to which the leader should hand over, best first. Empty if it may go on leading. */
+function listSuccessors({ leader, onlineVoters, isEligible }: RoleView): readonly RoleHolder[] {
+  if (leader === undefined || (isEligible(leader) && leader.isWitness !== true)) return [];
+  const others = onlineVoters.filter((voter) => voter !== leader && !voter.isPassedOver && isEligible(voter));
+  const hosts = others.filter(({ isWitness }) => isWitness !== true);
+  return isEligible(leader) ? hosts : [...hosts, ...others.filter((voter) => !hosts.includes(voter))];
+}
+
 /** A witness can win an election, because it may have the only current log. It leads only until another voter can. */
-function moveLeadership({ leader, onlineVoters, isEligible }: RoleView): RoleChange | undefined {
-  if (leader === undefined || (isEligible(leader) && leader.isWitness !== true)) return undefined;
-  const others = onlineVoters.filter(
-    (voter) => voter !== leader && !voter.isPassedOver && voter.isUnfitToLead !== true && isEligible(voter),
-  );
-  const successor =
-    others.find(({ isWitness }) => isWitness !== true) ?? (isEligible(leader) ? undefined : others[0]);
-  if (successor === undefined) return undefined;
+function moveLeadership(view: RoleView): RoleChange | undefined {
+  const { leader } = view;
+  const successor = listSuccessors(view).find(({ isUnfitToLead }) => isUnfitToLead !== true);
+  if (leader === undefined || successor === undefined) return undefined;
   const role = leader.isWitness === true ? 'is a witness' : 'does not have the role control-plane';
   const because = `leader ${leader.name} ${leader.isEvacuated ? 'is evacuated' : role}`;
   return { kind: 'transfer', to: successor.name, because };
@@ -172,6 +176,8 @@ function dropOfflineVoter({
 function dropSurplusVoter(view: RoleView): RoleChange | undefined {
   const { onlineVoters, voterTarget } = view;
   if (onlineVoters.length <= voterTarget) return undefined;
+  // The leader waits for one of these voters to take over. If one were demoted, it would be promoted again.
+  if (listSuccessors(view).length > 0) return undefined;
   const [first] = onlineVoters.filter(mayLoseVote(view)).toSorted(demotionOrder(view, onlineVoters));
   // A voter is demoted to stand-by first, because dqlite stops replicating to a voter only by way of that role.
   return assign(first, 'stand-by', `${onlineVoters.length} voters are online, the target is ${voterTarget}`);

@@ -66,6 +66,7 @@ describe('consensus/membership', function () {
     await cluster.promoteAll();
     const former = await cluster.leader();
     const { name } = former.self;
+    await waitUntil(() => assert.equal(former.consensus.membership.lastHeard().size, 3));
     await assert.rejects(former.consensus.membership.assignRole(name, 'spare', deadline()), (error) =>
       isConsensusError(error, 'NotLeader'),
     );

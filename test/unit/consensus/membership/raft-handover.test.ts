@@ -24,7 +24,7 @@ function start({ isLeading, candidateTakesMs }: { isLeading: boolean; candidateT
   const membership = {
     departures,
     peers: { list: () => peers },
-    canTakeOver: (name: string) => name === 'n2',
+    lastHeard: () => new Map([['n2', 100]]),
     listNodes: () =>
       Promise.resolve(
         peers.map(({ id, name }) => ({

@@ -43,6 +43,7 @@ class Bench {
       announce: (level) => this.announced.push(level),
       levels: () => this.followers,
       listVoters: () => Promise.resolve(['n1', 'n2', 'n3']),
+      canTakeOver: (name) => !this.successors.includes(name),
       handOver: (to) => {
         this.successors.push(to);
         return Promise.resolve();
@@ -121,18 +122,16 @@ describe('consensus/space/space-guard', () => {
     await bench.guard.close();
   });
 
-  it('transfers leadership to a voter with space, and does not retry at once', async () => {
+  it('transfers leadership to a voter with space that can take over, and does not retry at once', async () => {
     const bench = new Bench();
     bench.followers.set('n2', 'low');
     await bench.setOwn('low');
     assert.deepEqual(bench.successors, ['n3']);
+    bench.followers.set('n2', 'ok');
     await bench.clock.advance(4_000);
     assert.deepEqual(bench.successors, ['n3']);
-    await bench.clock.advance(2_000);
-    assert.deepEqual(bench.successors, ['n3', 'n3']);
-    bench.followers.set('n2', 'ok');
-    await bench.clock.advance(6_000);
-    assert.deepEqual(bench.successors, ['n3', 'n3', 'n2']);
+    await bench.clock.advance(20_000);
+    assert.deepEqual(bench.successors, ['n3', 'n2']);
     await bench.guard.close();
   });
 

@@ -11,7 +11,7 @@ const defaults = { maxVoters: 3, maxStandby: 2 };
 
 /**
  * A member in a few letters: `V` voter, `S` stand-by, `-` spare; `*` leads, `!` offline, `e` evacuated, `?` passed over,
- * `l` leaving, `c` control-plane, `w` witness; a digit names its failure domain. The name is its position: a, b, c …
+ * `l` leaving, `c` control-plane, `w` witness, `u` unfit to lead; a digit names its failure domain. The name is its position: a, b, c …
  */
 function build(text: string): RoleHolder[] {
   const roles: Record<string, DatabaseRole> = { V: 'voter', S: 'stand-by' };
@@ -23,6 +23,7 @@ function build(text: string): RoleHolder[] {
     isEvacuated: word.includes('e'),
     isLeaving: word.includes('l'),
     isPassedOver: word.includes('?'),
+    isUnfitToLead: word.includes('u'),
     isControlPlane: word.includes('c'),
     isWitness: word.includes('w'),
     failureDomain: /\d/.exec(word)?.[0] ?? 'default',
@@ -284,6 +285,21 @@ describe('reconcilers/member/roles', () => {
   it('lets a witness lead while no host can', () => {
     assert.deepEqual(settle(build('V*w V? V!')).changes, []);
     assert.deepEqual(settle(build('V*w V V!')).changes, ['leader b']);
+  });
+
+  it('hands the leadership only to a voter that is fit to lead, and changes no vote while there is none', () => {
+    assert.deepEqual(settle(build('V*w Vu V')).changes, ['leader c']);
+    assert.deepEqual(settle(build('V*e Vu Vu Vu')).changes, []);
+  });
+
+  it('converges whichever voters are fit to lead', () => {
+    const unfit = fc.array(fc.boolean(), { minLength: 50, maxLength: 50 });
+    fc.assert(
+      fc.property(world, targets, unfit, (holders, wanted, isUnfit) => {
+        const doubted = holders.map((one, index) => ({ ...one, isUnfitToLead: isUnfit[index] ?? false }));
+        assertQuorum(settle(doubted, wanted).end);
+      }),
+    );
   });
 
   it('never reduces the remaining voters because one stops', () => {
