@@ -163,6 +163,7 @@ describe('long: install with npm', function () {
     it('rolls back to the previous package, which the setup has saved', async () => {
       const container = await describeContainers(host);
       await host.run('apt-get install -y --allow-downgrades /var/lib/muster-release/previous/*.deb', slow);
+      await host.run(`${enterProject}; npm install --offline -g ./old.tgz`, slow);
       await eventually('the instance', 60_000, () => host.run('muster exec web -- true'));
       assert.equal(
         await host.run('/var/lib/muster-release/running/build/bin/musterd --version'),
