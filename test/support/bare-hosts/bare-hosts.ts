@@ -129,7 +129,8 @@ async function ensureLayersFor({
 const attachScript = 'truncate -s "$2" "$1.img"; losetup --find --show "$1.img" >"$1.device"';
 
 // Also the loop devices that hosts have made for themselves. Those are known by their inode: their names are from inside.
+// A test that destroys a disk leaves an empty file.
 const removeScript = `
   [ -d "$1" ] || exit 0
-  find "$1" -xdev -type f -size +1M -exec losetup --noheadings --output NAME --associated {} \\; | xargs -r losetup --detach
+  find "$1" -xdev -type f '(' -size +1M -o -name 'disk-*.img' ')' -exec losetup --noheadings --output NAME --associated {} \\; | xargs -r losetup --detach
   rm -rf --one-file-system "$1"`;
