@@ -11,8 +11,9 @@ import { findUsedFiles } from './test/find-used-files.ts';
 import { levels } from './test/levels.ts';
 import { readCleanCommit } from './test/passed-runs.ts';
 import { planRuns } from './test/plan-runs.ts';
-import { durations, lastPasses } from './test/records.ts';
+import { digestFiles, durations, lastPasses } from './test/records.ts';
 
+const previousReleaseFile = 'packaging/previous-release';
 const loadedByAll = ['.mocharc.json', 'test/support/reporter.ts'];
 
 function readGitLines(...args: readonly string[]): readonly string[] {
@@ -24,17 +25,45 @@ function readGitLines(...args: readonly string[]): readonly string[] {
   return output.split('\n').filter((line) => line !== '');
 }
 
-function readTestCode(): ReadonlyMap<string, string> {
-  const files = globSync(['.mocharc.json', '{scripts,test}/**/*.{ts,sh}'], { cwd: root });
-  return new Map(files.map((file) => [file, readFileSync(path.join(root, file), 'utf8')]));
+/** Returns the commits after the previous release, as a range for Git. */
+function readReleaseRange(head: string): string {
+  const previous = readFileSync(path.join(root, previousReleaseFile), 'utf8').trim();
+  try {
+    readGitLines('merge-base', '--is-ancestor', '--end-of-options', previous, head);
+  } catch {
+    throw new Error(
+      `"${previous}" in ${previousReleaseFile} is no ancestor of HEAD; in a shallow clone, run "git fetch --unshallow"`,
+    );
+  }
+  return `${previous}..${head}`;
+}
+
+/** Files that were deleted in `range` have an empty text, so that a run which still names one is found. */
+function readTestCode(range: string): ReadonlyMap<string, string> {
+  const patterns = ['.mocharc.json', '{bench,scripts,test}/**/*.{ts,sh}'];
+  const deleted = readGitLines(
+    'log',
+    '--format=',
+    '--name-only',
+    '--no-renames',
+    '--diff-filter=D',
+    range,
+    '--',
+    'test',
+  );
+  const texts = new Map(deleted.map((file) => [file, '']));
+  for (const file of globSync(patterns, { cwd: root }))
+    texts.set(file, readFileSync(path.join(root, file), 'utf8'));
+  return texts;
 }
 
 /** Returns whether HEAD may be released. */
 async function main(): Promise<boolean> {
   const head = await readCleanCommit(root);
-  if (head === undefined) throw new Error('it needs a Git checkout without uncommitted changes');
-  const previous = readFileSync(path.join(root, 'packaging', 'previous-release'), 'utf8').trim();
-  const commits = new Set(readGitLines('rev-list', `${previous}..${head}`));
+  if (head === undefined)
+    throw new Error('it needs a Git checkout without uncommitted changes; see "git status"');
+  const range = readReleaseRange(head);
+  const commits = new Set(readGitLines('rev-list', range));
   const changes = new Map<string, readonly string[]>();
   const listChangedSince = (commit: string): readonly string[] => {
     const files = changes.get(commit) ?? readGitLines('diff', '--name-only', '--no-renames', commit, head);
@@ -46,10 +75,15 @@ async function main(): Promise<boolean> {
   const runs = planRuns(levels, globSync('test/**/*.test.ts', { cwd: root })).filter(
     ({ level }) => level.isLong,
   );
-  const texts = readTestCode();
-  const due = runs.flatMap(({ name, files }) => {
+  if (runs.length === 0) throw new Error('it finds no long test');
+  const texts = readTestCode(range);
+  const due = runs.flatMap((run) => {
+    const { name, files } = run;
     const usedFiles = findUsedFiles([...files, ...loadedByAll], texts);
-    const why = evaluatePass({ name, usedFiles }, passes[name], { commits, listChangedSince });
+    const why = evaluatePass({ name, usedFiles, digest: digestFiles(run) }, passes[name], {
+      commits,
+      listChangedSince,
+    });
     return why === undefined ? [] : [{ name, why }];
   });
   for (const { name, why } of due) console.log(`${name}: ${why}`);

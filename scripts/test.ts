@@ -8,6 +8,7 @@ import { UsageError } from '../src/base/usage-error.ts';
 import { findMissingPrivileges } from '../src/cli/doctor/probe-privileges.ts';
 import { tryCommand } from './lab/run-command.ts';
 import { root } from './root.ts';
+import { listVariations } from './test/build-environment.ts';
 import { levels } from './test/levels.ts';
 import { openPassedRuns, readCleanCommit, type PassedRuns } from './test/passed-runs.ts';
 import { planRuns, type Run } from './test/plan-runs.ts';
@@ -36,8 +37,7 @@ async function main(): Promise<boolean> {
     cpus: availableParallelism(),
   });
   if (selected.length === 0) {
-    if (options.minutes !== undefined) throw new UsageError(`no run fits into --minutes ${options.minutes}`);
-    console.log('test: no failed run is on record, so there is nothing to repeat');
+    reportEmptySelection(options, failedNames);
     return true;
   }
   const passedRuns = await openResumption(options, selected);
@@ -53,7 +53,7 @@ async function main(): Promise<boolean> {
     const names = new Set(leftOut.map(({ level }) => level.name));
     throw new UsageError(`cannot run ${[...names].join(', ')}: this process lacks ${missing}`);
   }
-  const commit = await readCleanCommit(root);
+  const commit = await readTestedCommit(possible);
   if (!listSetupSteps(options.suite, possible).every(runScript)) return false;
 
   const { remaining, passedBefore } = skipPassed(options, possible, passedRuns);
@@ -71,6 +71,23 @@ async function main(): Promise<boolean> {
   if (leftOut.length > 0) console.log(`because this process lacks ${missing}`);
   console.log(`\n${passed + passedBefore} passed, ${failed} failed`);
   return failed === 0 && !interruption.stop.aborted;
+}
+
+/** Throws unless there is simply no failure to repeat. */
+function reportEmptySelection({ failed, minutes }: TestOptions, failedNames: readonly string[]): void {
+  if (minutes !== undefined && (!failed || failedNames.length > 0))
+    throw new UsageError(`no run fits into --minutes ${minutes}`);
+  if (!failed) throw new UsageError('this suite has no tests');
+  console.log('test: no failed run is on record, so there is nothing to repeat');
+}
+
+/** Returns undefined if a pass would not show that a commit passes the whole run. */
+async function readTestedCommit(runs: readonly Run[]): Promise<string | undefined> {
+  const variables = listVariations(process.env);
+  if (variables.length === 0) return readCleanCommit(root);
+  if (runs.some(({ level }) => level.isLong))
+    console.log(`test: no pass will count for a release, because of ${variables.join(' and ')}`);
+  return undefined;
 }
 
 function describe(run: Run): Candidate {

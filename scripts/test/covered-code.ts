@@ -6,13 +6,13 @@ export const narrowAreas: readonly (readonly [paths: readonly string[], runs: Re
   [['web/'], /web|dashboards|pages/],
   [['docs/', 'README.md'], /pages/],
   [['src/cli/adopt/'], /adopt|old-hosts|pages/],
-  [['src/cli/compose/'], /compose|pages/],
+  [['src/cli/compose/'], /compose|application-containers|pages/],
   [['src/hostagent/storage/zfs/'], /zfs|guest-|encrypted-pools/],
   [['test/fixtures/deployers/'], /deployers|opentofu/],
   [['test/fixtures/lxc-answers.json'], /differential/],
 ];
 
-/** No long run depends on these. */
+/** A long run depends on these only if it uses them by name. */
 const unrelatedPaths = [
   /^(?:bench|\.ci|docs\/(?:adr|benchmarks|development|pictures))\//,
   /^(?!README)[A-Z]+\.md$/,
@@ -24,13 +24,14 @@ const unrelatedPaths = [
 const npmRuns = /npm-install|bare-debian|packages|pages/;
 
 export interface CoveringRun extends Pick<Run, 'name'> {
-  /** Its test files, and the TypeScript files in `test/` and `scripts/` that they use. */
+  /** Its test files, and the helpers and pages that they use. */
   readonly usedFiles: ReadonlySet<string>;
 }
 
 export function isCoveredBy({ name, usedFiles }: CoveringRun, file: string): boolean {
-  if (file.startsWith('test/') && file.endsWith('.ts')) return usedFiles.has(file);
-  if (file.startsWith('scripts/package/')) return usedFiles.has(file) || npmRuns.test(name);
+  if (usedFiles.has(file)) return true;
+  if (file.startsWith('test/') && file.endsWith('.ts')) return false;
+  if (file.startsWith('scripts/package/')) return npmRuns.test(name);
   if (unrelatedPaths.some((paths) => paths.test(file))) return false;
   const area = narrowAreas.find(([paths]) => paths.some((start) => file.startsWith(start)));
   return area === undefined || area[1].test(name);

@@ -10,7 +10,7 @@ export interface ReleaseHistory {
 
 /** Returns why the run has to pass again before a release, or undefined if its pass counts. */
 export function evaluatePass(
-  run: CoveringRun,
+  run: CoveringRun & { readonly digest: string },
   pass: LastPass | undefined,
   { commits, listChangedSince }: ReleaseHistory,
 ): string | undefined {
@@ -19,6 +19,8 @@ export function evaluatePass(
   const short = pass.commit.slice(0, 8);
   if (!commits.has(pass.commit)) return `it passed at ${short}, which is not a commit of this release`;
   const [first, ...more] = listChangedSince(pass.commit).filter((file) => isCoveredBy(run, file));
-  if (first === undefined) return undefined;
+  // The digest also changes when one of its test files is removed.
+  if (first === undefined)
+    return pass.files === run.digest ? undefined : `its test files are not those that passed at ${short}`;
   return `changed since its pass at ${short}: ${first}${more.length > 0 ? ` and ${more.length} more` : ''}`;
 }

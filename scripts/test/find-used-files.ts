@@ -1,9 +1,10 @@
-// Which of the tests' helper files a run can load, so that a change to one outdates only the passes of those runs.
+// Which helper files and pages a run can load, so that a change to one outdates only the passes of those runs.
 import path from 'node:path';
 
 /**
  * Returns the files in `texts` that `start` names, directly or through each other. Helpers are started as programs too, so
  * any mention of a file's base name counts, not only an import. That finds too many files rather than too few.
+ * Also returns the pages that they name by path.
  */
 export function findUsedFiles(
   start: readonly string[],
@@ -16,6 +17,9 @@ export function findUsedFiles(
   const used = new Set(start);
   for (const file of used) {
     const text = texts.get(file) ?? '';
+    // A comment that points to a page does not read it.
+    const pages = text.match(/(?<=')[\w./-]+\.md(?=')/g) ?? [];
+    for (const page of pages) used.add(page);
     const names = [
       ...(text.match(/[\w.-]+\.(?:ts|sh)\b/g) ?? []),
       ...listGuestFiles(text).map((one) => path.basename(one)),

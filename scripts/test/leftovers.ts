@@ -1,9 +1,11 @@
 // Finds what tests have left on this machine.
 import { globSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { listLoopDevices } from '../lab/loop-devices.ts';
+import { root } from '../root.ts';
 
 /** A run gives its processes this variable, with a value of its own. They inherit it, also where they daemonize. */
 export const runVariable = 'MUSTER_TEST_RUN';
@@ -31,10 +33,11 @@ export function listProcessesOf(mark: string): readonly string[] {
 
 /** These do not say which run made them. Network namespaces are among the mounts. */
 export function listMountsAndLoopDevices(): readonly string[] {
+  const directories = ['/tmp', '/var/tmp', '/run/netns', tmpdir(), root];
   const mounts = readIfPresent('/proc/self/mounts')
     .split('\n')
     .map((line) => line.split(' ')[1] ?? '')
-    .filter((place) => /^\/(?:(?:var\/)?tmp|run\/netns)\//.test(place));
+    .filter((place) => directories.some((directory) => place.startsWith(`${directory}/`)));
   const loops = listLoopDevices().map(
     ({ device, file }) => `loop device ${path.basename(device)} on ${file}`,
   );

@@ -36,9 +36,9 @@ export async function openPassedRuns(checkout: string, since?: string): Promise<
   const file = path.join(checkout, 'build', 'passed-runs.json');
   const text = (await readFile(file, 'utf8').catch(ignoreCodes('ENOENT'))) ?? '[]';
   const entries = parseJson(text);
-  if (!Array.isArray(entries))
-    console.error('test: build/passed-runs.json is damaged, so all files run again');
-  const runs = new Map(Array.isArray(entries) ? (entries as [string, PassedRun][]) : []); // our own file
+  const isWhole = Array.isArray(entries) && entries.every((entry) => Array.isArray(entry));
+  if (!isWhole) console.error('test: build/passed-runs.json is damaged, so all files run again');
+  const runs = new Map(isWhole ? (entries as [string, PassedRun][]) : []); // our own file
   let written = Promise.resolve();
   return {
     find(name, files) {

@@ -26,8 +26,7 @@ export const lastPasses = openRecordFile<LastPass>(
   (pass) =>
     isJsonObject(pass) &&
     typeof pass['files'] === 'string' &&
-    typeof (pass['at'] ?? '') === 'string' &&
-    typeof (pass['commit'] ?? '') === 'string',
+    [pass['at'], pass['commit']].every((text) => text === undefined || typeof text === 'string'),
 );
 
 /** The seed of each run whose last attempt in this checkout failed. */

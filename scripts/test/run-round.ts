@@ -49,10 +49,17 @@ export async function runRound(runs: readonly Run[], round: Round): Promise<Read
   for (const [run, outcome] of outcomes) {
     const left = suspects.get(run.name);
     if (left === undefined) continue;
-    failures.set(run.name, round.seedOf(run));
+    recordFailure(run, round);
     outcomes.set(run, withLeftovers({ ...outcome, output: '' }, 'this run, or one beside it,', left));
   }
   return outcomes;
+}
+
+/** A run that fails on a commit loses its earlier pass, which may have been luck. */
+function recordFailure(run: Run, { seedOf, commit }: Round): void {
+  failures.set(run.name, seedOf(run));
+  if (run.level.isLong === true && commit !== undefined)
+    lastPasses.set(run.name, { files: digestFiles(run) });
 }
 
 function withLeftovers(outcome: Outcome, who: string, left: readonly string[]): Outcome {
@@ -83,7 +90,8 @@ async function runAndRecord(
   const processes = level.isLong ? await findLasting(() => listProcessesOf(mark)) : [];
   const outcome = withLeftovers(ended, 'this run', processes);
   const hasPassed = outcome.failed === 0;
-  if (!interruption.stop.aborted) failures.set(name, hasPassed ? undefined : seed);
+  if (hasPassed) failures.set(name, undefined);
+  else if (!interruption.stop.aborted) recordFailure(run, round);
   if (hasPassed && options.record) durations.set(name, Math.ceil(seconds));
   if (hasPassed && files !== undefined) {
     // Tests load files while they run, so an edit in the meantime leaves it open what was tested.

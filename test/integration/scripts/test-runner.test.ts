@@ -6,6 +6,7 @@ import path from 'node:path';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { root } from '../../../scripts/root.ts';
+import { listVariations } from '../../../scripts/test/build-environment.ts';
 import { createScratchCheckout } from '../../support/scratch-checkout.ts';
 
 // As root in a default Docker container.
@@ -109,5 +110,21 @@ describe('npm test and npm start, in a checkout with tiny tests and without Git'
     const passes = JSON.parse(await read('test/last-passes.json')) as object;
     assert.deepEqual(Object.keys(passes), ['slow/a.test.ts', 'slow/c.test.ts']);
     assert.equal((await run(...runner, '--failed', '--list')).stdout, 'slow/b.test.ts\n');
+  });
+
+  it('names the commit only in a pass of the whole run, and withdraws the pass after a failure', async () => {
+    await write('test/slow/a.test.ts', failingSecondTime);
+    await write('test/slow/b.test.ts', passing);
+    await write('.gitignore', 'attempts\nbuild\n');
+    const commit = 'git init -q && git add . && git -c user.name=a -c user.email=a@example.com commit -qm a';
+    assert.equal((await run('sh', '-c', commit)).code, 0);
+    async function passAfter(name: string, ...variables: string[]) {
+      const unset = listVariations(process.env).flatMap((variable) => ['-u', variable]);
+      await run(...unset, ...variables, ...isolatedRunner, name);
+      return Object.keys((JSON.parse(await read('test/last-passes.json')) as Record<string, object>)[name]);
+    }
+    assert.deepEqual(await passAfter('slow/a.test.ts'), ['at', 'commit', 'files']);
+    assert.deepEqual(await passAfter('slow/a.test.ts'), ['files']);
+    assert.deepEqual(await passAfter('slow/b.test.ts', 'MUSTER_TEST_KILLS=1'), ['at', 'files']);
   });
 });

@@ -3,6 +3,7 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestTls } from '../apiserver/api-server.ts';
+import { minimalEnv } from '../minimal-env.ts';
 
 export interface KubectlResult {
   readonly code: number;
@@ -47,7 +48,7 @@ export function writeKubeconfig(directory: string, url: string, tls: TestTls): s
 export function createClient(program: string, directory: string, fixed: readonly string[]): Kubectl {
   const binary = join(binaries, program);
   if (!existsSync(binary)) throw new Error(`${binary} is missing: "sh scripts/setup tests" fetches it`);
-  const home = { PATH: process.env['PATH'], GOGC: process.env['GOGC'], HOME: directory };
+  const home = { ...minimalEnv, GOGC: process.env['GOGC'], HOME: directory };
   return {
     start: (args) => spawn(binary, [...fixed, ...args], { env: home }),
     run: (args, input = '', env = {}) =>

@@ -1,4 +1,5 @@
 import { runCommand } from '../../../scripts/lab/run-command.ts';
+import { minimalEnv } from '../minimal-env.ts';
 
 /** What a careless copy loses. It is in the directory `odd` of this one. */
 export async function writeOddFiles(directory: string): Promise<void> {
@@ -30,6 +31,6 @@ export async function describeOddFiles(directory: string): Promise<string> {
     find . -print0 | sort -z | xargs -0 getfattr -h -d -e hex -m "$1"
     [ "$(stat -c %b holes)" -gt 100 ] || echo sparse`;
   const attributes = '^(user|system|security.capability)';
-  const env = { PATH: process.env['PATH'], LC_ALL: 'C' };
+  const env = { ...minimalEnv, LC_ALL: 'C' };
   return runCommand('sh', ['-ec', `{ ${script}; } | cat -v`, directory, attributes], { env });
 }

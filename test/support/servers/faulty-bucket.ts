@@ -9,6 +9,7 @@ import path from 'node:path';
 import { findFreePort } from '../../../scripts/lab/find-free-port.ts';
 import { root } from '../../../scripts/root.ts';
 import { eventually } from '../eventually.ts';
+import { minimalEnv } from '../minimal-env.ts';
 
 /** `cut` drops the connection, `full` is MinIO's refusal on a full disk, and `hold` never responds. */
 export type Verdict = 'cut' | 'deny' | 'full' | 'hold' | 'pass';
@@ -31,7 +32,7 @@ export async function startFaultyBucket(directory: string, address: string): Pro
   const port = await findFreePort();
   await mkdir(path.join(directory, 'backups'), { recursive: true });
   const env = {
-    PATH: process.env['PATH'],
+    ...minimalEnv,
     HOME: directory,
     MINIO_ROOT_USER: user,
     MINIO_ROOT_PASSWORD: password,

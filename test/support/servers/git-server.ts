@@ -9,6 +9,7 @@ import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 
 import { runCommand } from '../../../scripts/lab/run-command.ts';
+import { minimalEnv } from '../minimal-env.ts';
 
 /** By name: a text, an object to be written as JSON, or undefined to remove it. */
 export type GitFiles = Readonly<Record<string, Buffer | object | string | undefined>>;
@@ -63,7 +64,7 @@ async function runBackend(root: string, request: IncomingMessage, response: Serv
   const { pathname, search } = new URL(request.url ?? '', 'http://git');
   const { 'content-type': type, 'content-encoding': encoding, 'git-protocol': protocol } = request.headers;
   const env = {
-    PATH: process.env['PATH'],
+    ...minimalEnv,
     GIT_PROJECT_ROOT: root,
     GIT_HTTP_EXPORT_ALL: '1',
     PATH_INFO: pathname,
@@ -95,7 +96,7 @@ async function createRepository(
   flags: readonly string[],
 ): Promise<TestRepository> {
   const directory = path.join(root, name);
-  const env = { PATH: process.env['PATH'], HOME: root };
+  const env = { ...minimalEnv, HOME: root };
   const person = ['-c', 'user.name=Ann', '-c', 'user.email=ann@example.com'];
   const git: TestRepository['git'] = async (args, input = '') =>
     (await runCommand('git', ['-C', directory, ...person, ...args], { env, input })).trim();

@@ -12,6 +12,7 @@ import { createPrivateKeyPem, publicKeyPemOf } from '../../../src/membership/pki
 import { sendStreamingRequest } from '../../../src/runtime/send-streaming-request.ts';
 import { text } from 'node:stream/consumers';
 import { eventually } from '../eventually.ts';
+import { minimalEnv } from '../minimal-env.ts';
 
 /** Let's Encrypt's CA for tests, with a name server of its own. */
 export interface Pebble extends AsyncDisposable {
@@ -134,7 +135,7 @@ function start(host: LabMember, command: readonly string[]): ChildProcess {
   // It goes on refusing one nonce in twenty, as it does to keep clients honest.
   return spawn(program, args, {
     stdio: 'ignore',
-    env: { PATH: process.env['PATH'], PEBBLE_VA_NOSLEEP: '1', PEBBLE_AUTHZREUSE: '0' },
+    env: { ...minimalEnv, PEBBLE_VA_NOSLEEP: '1', PEBBLE_AUTHZREUSE: '0' },
   });
 }
 

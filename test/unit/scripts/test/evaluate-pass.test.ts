@@ -9,17 +9,19 @@ import { findUsedFiles } from '../../../../scripts/test/find-used-files.ts';
 
 const texts = new Map([
   ['test/long/storage/lvm.test.ts', "import { a } from '../../support/imported.ts'; describeInGuest('lvm');"],
+  ['scripts/test/seed.ts', "read('docs/how-to/read.md'); // as docs/how-to/moving.md says"],
   ['test/guest/lvm.ts', "import { b } from '../support/in-guest.ts';"],
   ['test/guest/zfs.ts', "import { c } from '../support/unused.ts';"],
   ['test/support/imported.ts', "spawn('sh', [path.join(import.meta.dirname, 'boot.sh')]);"],
   ['test/support/boot.sh', 'node "$here/started.ts" scripts/package/target.ts'],
   ['scripts/package/target.ts', ''],
   ['test/support/started.ts', "import { a } from './imported.ts';"],
-  ['test/support/in-guest.ts', ''],
+  ['test/support/in-guest.ts', "import { d } from '../../scripts/test/seed.ts';"],
   ['test/support/unused.ts', ''],
 ]);
 const run = {
   name: 'long/storage/lvm.test.ts',
+  digest: 'digest',
   usedFiles: findUsedFiles(['test/long/storage/lvm.test.ts'], texts),
 };
 const pass = { at: '2026-02-01T00:00Z', commit: 'a'.repeat(40), files: 'digest' };
@@ -52,6 +54,8 @@ describe('scripts/test/evaluate-pass', () => {
     'test/support/in-guest.ts',
     'test/support/boot.sh',
     'scripts/lab/spec.ts',
+    'scripts/test/seed.ts',
+    'docs/how-to/read.md',
     'scripts/package/target.ts',
     'src/new/module.ts',
     'native/shared/host-path.c',
@@ -64,6 +68,7 @@ describe('scripts/test/evaluate-pass', () => {
 
   for (const [what, given, why] of [
     ['a run without a record', undefined, /no pass is on record/],
+    ['a pass of other test files', { ...pass, files: 'other' }, /not those that passed/],
     ['a record without a time', { files: 'digest' }, /no pass is on record/],
     ['a pass with uncommitted changes', { at: pass.at, files: 'digest' }, /names no commit/],
     [
@@ -75,7 +80,7 @@ describe('scripts/test/evaluate-pass', () => {
     it(`lists ${what}`, () => assert.match(evaluatePass(run, given, after()) ?? '', why));
 
   it('does not count the pass of a run that builds packages through npm after a change of that code', () => {
-    const throughNpm = { name: 'long/hosts/npm-install.test.ts', usedFiles: new Set<string>() };
+    const throughNpm = { ...run, name: 'long/hosts/npm-install.test.ts', usedFiles: new Set<string>() };
     assert.match(evaluatePass(throughNpm, pass, after('scripts/package/target.ts')) ?? '', /changed since/);
   });
 
