@@ -24,6 +24,9 @@ describe('long: hosts that are virtual machines', function () {
     // They reach no mirror.
     const image = await provideCloudImage([...memberPrograms, 'libdqlite0']);
     await runMuster(cluster(), ['image', 'import', '--vm', '--alias=debian', image]);
+    // The hosts reserve 120 GiB and write little of it, so the size of this machine's disk must not matter.
+    const patch = JSON.stringify({ spec: { placement: { diskPercent: 10_000 } } });
+    await cluster().kubectl(['patch', 'cluster', 'cluster', '--type=merge', '-p', patch]);
   });
 
   it("report their failure with the end of cloud-init's log, or else of the console", async () => {
