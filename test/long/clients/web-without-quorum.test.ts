@@ -64,7 +64,11 @@ describe('the web page of a cluster that loses its members', function () {
     const forwarded = (await (
       await fetch(`${link.origin}/ui/session`, { method: 'POST', body })
     ).json()) as SessionState;
-    assert.deepEqual([forwarded.member, forwarded.user?.name, forwarded.hasQuorum], ['n3', 'admin', false]);
+    assert.deepEqual(
+      [forwarded.member, forwarded.user?.name, forwarded.hasQuorum],
+      ['n3', 'admin', false],
+      JSON.stringify(forwarded),
+    );
 
     const page = await get(`${musterPath}/members?resourceVersion=0&limit=2`);
     const rest = await get(`${musterPath}/members?limit=2&continue=${page.body.metadata.continue}`);
