@@ -61,14 +61,12 @@ describe('the web page of a cluster that loses its members', function () {
     await cluster.stop('n2');
     await waitUntil(async () => assert.equal(readState(await get('/ui/session')).hasQuorum, false), 30_000);
     const body = JSON.stringify({ code: link.hash.replace('#code=', '') });
-    const forwarded = (await (
-      await fetch(`${link.origin}/ui/session`, { method: 'POST', body })
-    ).json()) as SessionState;
-    assert.deepEqual(
-      [forwarded.member, forwarded.user?.name, forwarded.hasQuorum],
-      ['n3', 'admin', false],
-      JSON.stringify(forwarded),
-    );
+    // It answers 503 until it has found the last member, and the link stays valid meanwhile.
+    await waitUntil(async () => {
+      const answer = await (await fetch(`${link.origin}/ui/session`, { method: 'POST', body })).text();
+      const { member, user, hasQuorum } = JSON.parse(answer) as SessionState;
+      assert.deepEqual([member, user?.name, hasQuorum], ['n3', 'admin', false], answer);
+    }, 30_000);
 
     const page = await get(`${musterPath}/members?resourceVersion=0&limit=2`);
     const rest = await get(`${musterPath}/members?limit=2&continue=${page.body.metadata.continue}`);
