@@ -118,6 +118,21 @@ describe('consensus/membership', function () {
     );
   });
 
+  it('remembers beyond its term to whom it has handed leadership', async () => {
+    await cluster.promoteAll();
+    const first = await cluster.leader();
+    const { name } = (await cluster.follower()).self;
+    const startedMs = performance.now();
+    await first.consensus.membership.transferLeadership(name, deadline());
+    await waitUntil(async () => {
+      const leader = await cluster.leader();
+      if (leader !== first) await leader.consensus.membership.transferLeadership(first.self.name, deadline());
+      assert(first.consensus.membership.canTakeOver(name));
+    }, 40_000);
+    // A lower bound, so a slow machine cannot fail it.
+    assert(performance.now() - startedMs >= 10_000);
+  });
+
   it('refuses a second member of the same name', async () => {
     const { membership } = (await cluster.leader()).consensus;
     const impostor = { ...member('n2').self, id: '77' };
