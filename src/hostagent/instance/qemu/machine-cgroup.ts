@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { mebibyte } from '../../../base/sizes.ts';
@@ -44,6 +45,8 @@ async function makeBelow(parent: string, name: string): Promise<string> {
     if ((await readText(join(own, file))) === '\n')
       await writeFile(join(own, file), await readText(join(parent, file)));
   }
+  // liblxc expects a container's cpuset to inherit them. It takes this flag to mean that the cpuset is ready, so it comes last.
+  if (existsSync(join(own, 'cpuset.cpus'))) await writeFile(join(own, 'cgroup.clone_children'), '1');
   return own;
 }
 
