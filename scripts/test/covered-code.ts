@@ -1,12 +1,25 @@
 // Which changes make the pass of a long run outdated. Most runs start real members, so a file concerns them all unless it is listed here.
 import type { Run } from './plan-runs.ts';
 
+/** The runs that can start a VM. A unit test finds those that are missing by the helpers that they use. */
+export const runsWithVms = new RegExp(
+  [
+    'vms/|machines|live-moves|pages|secrets|joined-bridges',
+    'backup-capture-vm|backup-drills|restore-into|ceph-raw-disks|import-others|parent-networks|undo-upgrade|web-screen',
+    String.raw`/(?:cephfs|drift|fields-instances|write-order)\.test`,
+  ].join('|'),
+);
+
 /** Paths, and the names of the only runs that can depend on them. The first entry that matches counts. */
 export const narrowAreas: readonly (readonly [paths: readonly string[], runs: RegExp])[] = [
   [['web/'], /web|dashboards|pages/],
   [['docs/', 'README.md'], /pages/],
   [['src/cli/adopt/'], /adopt|old-hosts|pages/],
   [['src/cli/compose/'], /compose|application-containers|pages/],
+  [
+    ['src/hostagent/instance/qemu/launch-machine.ts', 'src/hostagent/instance/qemu/machine-cgroup.ts'],
+    runsWithVms,
+  ],
   [['src/hostagent/storage/zfs/'], /zfs|guest-|encrypted-pools/],
   [['test/fixtures/deployers/'], /deployers|opentofu/],
   [['test/fixtures/lxc-answers.json'], /differential/],

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+import { root } from '../../../../scripts/root.ts';
+import { runsWithVms } from '../../../../scripts/test/covered-code.ts';
+import { listGuestFiles } from '../../../../scripts/test/find-used-files.ts';
+
+const tests = path.join(root, 'test');
+const read = (file: string) => readFileSync(file, 'utf8');
+
+/** Returns the file, and what it imports from `test/`, directly or not. */
+function listImports(start: string): readonly string[] {
+  const files = new Set([start]);
+  for (const file of files) {
+    const text = read(file);
+    const imported = Array.from(text.matchAll(/from '(\.[^']+\.ts)'/g), ([, to]) =>
+      path.join(path.dirname(file), to),
+    );
+    const inGuest = listGuestFiles(text).map((one) => path.join(root, one));
+    for (const other of [...imported, ...inGuest]) if (other.startsWith(tests)) files.add(other);
+  }
+  return [...files];
+}
+
+describe('scripts/test/covered-code', () => {
+  it('names each long run that has the image of a VM, or the helpers that drive one', () => {
+    const withVms = globSync('{hostile,long,slow}/**/*.test.ts', { cwd: tests }).filter((name) => {
+      const file = path.join(tests, name);
+      const usesHelper = listImports(file).some((one) =>
+        /(?:machines|machine-image|drive-hosts)\.ts$/.test(one),
+      );
+      return usesHelper || /--vm\b/.test(read(file));
+    });
+    assert(withVms.includes('long/ceph/ceph-machines.test.ts'));
+    assert.deepEqual(
+      withVms.filter((name) => !runsWithVms.test(name)),
+      [],
+    );
+  });
+});
