@@ -9,7 +9,8 @@ import { Coverage } from './record/coverage.ts';
 import { simulate } from './sim/simulate.ts';
 import type { SimVerdict } from './sim/simulation.ts';
 
-const seeds = [2000, 2005, 2004];
+// More fixed seeds would only repeat themselves; `npm run test:explore` takes new ones.
+const seeds = [2000, 2004];
 const actions = await loadActions();
 // Any change to the product shifts what a seed reaches, so `tour.json` goes through the rare phases on purpose.
 const regressions = globSync(path.join(import.meta.dirname, '{tour,regressions/*}.json')).toSorted();

@@ -3,12 +3,13 @@ import { runMuster } from '../support/clients/run-muster.ts';
 import { useTestCluster } from '../support/cluster.ts';
 import { useDatabase } from '../support/workloads/use-database.ts';
 
+// `test/long/backups/database-*.test.ts` have every kind of copy and move.
 describe('smoke: PostgreSQL under load, with its log on btrfs and its data in a dir pool', function () {
   this.timeout(900_000);
   this.bail(true); // each case continues from the previous one
   const cluster = useTestCluster({ name: 'smdb', members: 3 });
   before(() => runMuster(cluster(), ['storage', 'create', 'fast', 'btrfs', 'size=4GiB']));
-  const { database, muster, exec, checkBackup, checkHealing, checkMove } = useDatabase(
+  const { database, muster, exec, checkBackup, checkHealing } = useDatabase(
     cluster,
     { scale: 1, files: 100 },
     { root: 'fast', data: 'local' },
@@ -29,5 +30,4 @@ describe('smoke: PostgreSQL under load, with its log on btrfs and its data in a 
     await muster('backup verify ~/backups');
   });
   it('has its commits after a healing from its standby copy', checkHealing);
-  it('loses no commit in a move', checkMove);
 });

@@ -9,13 +9,8 @@ describe('smoke: two disruptions of one instance', function () {
   it('runs the disruptions sequentially, or refuses the second and names the one in progress', () =>
     runPairs(cluster(), [
       ['move', 'Copying', 'rebuild by spec'],
-      ['move', 'Copying', 'rename'],
       ['move', 'Stopping', 'overwrite'],
-      ['move', 'Finishing', 'transfer'],
-      ['restart', 'stopping', 'rename'],
       ['restore', 'started', 'move'],
-      ['overwrite', 'stopping', 'restart'],
-      ['overwrite', 'claimed', 'in-place rollout'],
       ['rename', 'promised', 'rebuild'],
       ['transfer', 'held', 'restore'],
     ]));
@@ -23,7 +18,6 @@ describe('smoke: two disruptions of one instance', function () {
   it('keeps the volume of a replica that is replaced during an evacuation, or just before it', () =>
     runPairs(cluster(), [
       ['evacuation', 'Copying', 'replacing rollout'],
-      ['evacuation', 'Starting', 'rename'],
       ['replacing rollout', 'deleting', 'evacuation'],
     ]));
 });

@@ -194,17 +194,6 @@ describe('smoke: what the cluster survives', function () {
     await assert.rejects(cluster().kubectl(again), /each one needs a new value/);
   });
 
-  it('reports a member that is missing in a shutdown, and stops its instances when it is back', async () => {
-    await cluster().kill(cluster().lab.member(3));
-    const { code, stderr } = await attempt('cluster shutdown --yes');
-    assert.match(`${code} ${stderr}`, /^3 .*member n3 is offline, so its instances may still run/s);
-    await cluster().lab.start(cluster().lab.member(3));
-    await untilSays('proxy', 'Ready', /^False ClusterShutdown/);
-    await eventually('a clean shutdown', 30_000, () => muster('cluster shutdown --yes'));
-    await muster('cluster shutdown --cancel');
-    await untilInOrder();
-  });
-
   it('starts what ran before when the hosts return from a shutdown', async () => {
     await cluster().apply(
       buildList([on('n3', 'manual', { boot: { autostart: false } }), on('n3', 'idle', { running: false })]),

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { provideImage } from '../../../scripts/demo/demo-lab.ts';
-import { resourceQuotas } from '../../../src/api/builtin.ts';
-import { findCondition, isTrue } from '../../../src/api/conditions.ts';
-import type { OperationSpec } from '../../../src/api/generated/operation.ts';
-import { images, instances, operations } from '../../../src/api/generated/resources.ts';
-import { isReady } from '../../../src/api/instance/is-ready.ts';
-import { hasFinished } from '../../../src/operations/advance-operation.ts';
-import { neverAborted } from '../../support/build-objects.ts';
-import { tryMuster } from '../../support/clients/run-muster.ts';
-import { eventually } from '../../support/eventually.ts';
-import { DaemonCluster } from '../../support/members/daemon-cluster.ts';
-import { SimMembers } from '../../support/members/sim-members.ts';
+import { provideImage } from '../../scripts/demo/demo-lab.ts';
+import { resourceQuotas } from '../../src/api/builtin.ts';
+import { findCondition, isTrue } from '../../src/api/conditions.ts';
+import type { OperationSpec } from '../../src/api/generated/operation.ts';
+import { images, instances, operations } from '../../src/api/generated/resources.ts';
+import { isReady } from '../../src/api/instance/is-ready.ts';
+import { hasFinished } from '../../src/operations/advance-operation.ts';
+import { neverAborted } from '../support/build-objects.ts';
+import { tryMuster } from '../support/clients/run-muster.ts';
+import { eventually } from '../support/eventually.ts';
+import { DaemonCluster } from '../support/members/daemon-cluster.ts';
+import { SimMembers } from '../support/members/sim-members.ts';
 
-const manifests = [path.join(import.meta.dirname, '../../../manifests/default')];
+const manifests = [path.join(import.meta.dirname, '../../manifests/default')];
 
 describe('daemon: renames and moves to another pool', function () {
   this.timeout(120_000);

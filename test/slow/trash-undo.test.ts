@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isTrue } from '../../../src/api/conditions.ts';
-import type { Operation } from '../../../src/api/generated/operation.ts';
+import { isTrue } from '../../src/api/conditions.ts';
+import type { Operation } from '../../src/api/generated/operation.ts';
 import {
   backupRestores,
   clusters,
@@ -12,19 +12,19 @@ import {
   storagePools,
   storageVolumes,
   trashItems,
-} from '../../../src/api/generated/resources.ts';
-import { buildBackupOperation } from '../../../src/api/operation.ts';
-import { isDiskMissing } from '../../../src/api/storage/describe-unusable-disk.ts';
-import { nameDiskOf } from '../../../src/api/storage/disk-names.ts';
-import { formerSettingsAnnotation } from '../../../src/api/storage/snapshot-settings.ts';
-import { markUnreported } from '../../../src/cli/trash-retry.ts';
-import { capacityFile } from '../../../src/hostagent/storage/sim/sim-space.ts';
-import { nameRestoreFor } from '../../../src/operations/plan-backup-restore.ts';
-import { watchUntil } from '../../../src/runtime/watch-until.ts';
-import { neverAborted } from '../../support/build-objects.ts';
-import { tryMuster } from '../../support/clients/run-muster.ts';
-import { eventually } from '../../support/eventually.ts';
-import { SimMembers } from '../../support/members/sim-members.ts';
+} from '../../src/api/generated/resources.ts';
+import { buildBackupOperation } from '../../src/api/operation.ts';
+import { isDiskMissing } from '../../src/api/storage/describe-unusable-disk.ts';
+import { nameDiskOf } from '../../src/api/storage/disk-names.ts';
+import { formerSettingsAnnotation } from '../../src/api/storage/snapshot-settings.ts';
+import { markUnreported } from '../../src/cli/trash-retry.ts';
+import { capacityFile } from '../../src/hostagent/storage/sim/sim-space.ts';
+import { nameRestoreFor } from '../../src/operations/plan-backup-restore.ts';
+import { watchUntil } from '../../src/runtime/watch-until.ts';
+import { neverAborted } from '../support/build-objects.ts';
+import { tryMuster } from '../support/clients/run-muster.ts';
+import { eventually } from '../support/eventually.ts';
+import { SimMembers } from '../support/members/sim-members.ts';
 
 const devices = { data: { type: 'disk', disk: { volume: 'data', path: '/data' } } } as const;
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { resourceQuotas } from '../../../src/api/builtin.ts';
-import { findCondition, isTrue } from '../../../src/api/conditions.ts';
+import { resourceQuotas } from '../../src/api/builtin.ts';
+import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import {
   backupSchedules,
   clusters,
@@ -10,13 +10,13 @@ import {
   instanceSets,
   snapshots,
   storageVolumes,
-} from '../../../src/api/generated/resources.ts';
-import { neverAborted } from '../../support/build-objects.ts';
-import { createClient } from '../../support/clients/run-kubectl.ts';
-import { tryMuster } from '../../support/clients/run-muster.ts';
-import { eventually } from '../../support/eventually.ts';
-import { SimMembers } from '../../support/members/sim-members.ts';
-import { buildObject } from '../../support/plan.ts';
+} from '../../src/api/generated/resources.ts';
+import { neverAborted } from '../support/build-objects.ts';
+import { createClient } from '../support/clients/run-kubectl.ts';
+import { tryMuster } from '../support/clients/run-muster.ts';
+import { eventually } from '../support/eventually.ts';
+import { SimMembers } from '../support/members/sim-members.ts';
+import { buildObject } from '../support/plan.ts';
 
 const devices = { data: { type: 'disk', disk: { volume: 'data', path: '/data' } } } as const;
 
