@@ -31,9 +31,9 @@ export const weights: Readonly<Record<string, number>> = {
   long: 50,
 };
 
-/** The long runs that keep a CPU busy: they emulate whole hosts, install a system, or load a database. */
+/** The long runs that keep a CPU busy: they emulate whole hosts, install a system, load a database, or run Ceph. */
 const busyLongRuns =
-  /^long\/(?:storage|hosts|vms\/(?:kvm-|debian-|stock-)|networks\/(?:gre|nics)|backups\/database-|ceph\/cloud|.*-kernel)/;
+  /^long\/(?:storage|hosts|vms\/(?:kvm-|debian-|stock-)|networks\/(?:gre|nics|joined-)|backups\/database-|ceph\/|.*-kernel)/;
 
 export function weigh({ name, level }: Run): number {
   return weights[name] ?? (busyLongRuns.test(name) ? 100 : weights[level.name]) ?? 100;
