@@ -29,6 +29,8 @@ export const weights: Readonly<Record<string, number>> = {
   slow: 50,
   'slow/large-fields.test.ts': 100,
   long: 50,
+  // Its emulator has two CPUs and a raised priority, so it starves the runs beside it.
+  'long/hosts/stock-host.test.ts': 200,
 };
 
 /** The long runs that keep a CPU busy: they emulate whole hosts, install a system, load a database, or run Ceph. */

@@ -108,6 +108,6 @@ describe('long: a virtual machine on Ceph', function () {
   it('is deleted, and so is its pool', async () => {
     await muster('delete --force vm box');
     await cluster().kubectl(['delete', 'storagevolumes', '--all'], { timeoutMs: 150_000 });
-    await cluster().kubectl(['delete', 'pool', 'shared', 'files']);
+    await cluster().kubectl(['delete', 'pool', 'shared', 'files'], { timeoutMs: 150_000 });
   });
 });
