@@ -83,7 +83,8 @@ export class SpaceGuard {
       this.#looking = undefined;
       const { clock } = this.#options;
       const isOver = this.#closing.signal.aborted || !this.#isLeading();
-      const isWorthIt = this.#isAnyShort() || this.#isInheriting();
+      // Space may have been freed during the evaluation, whose result then still rejects writes.
+      const isWorthIt = this.#isAnyShort() || this.#isInheriting() || this.#admission.level !== 'ok';
       if (!isOver && isWorthIt) this.#cancelLook = clock.after(lookMs, () => this.look());
     });
   }

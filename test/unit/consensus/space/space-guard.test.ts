@@ -159,6 +159,16 @@ describe('consensus/space/space-guard', () => {
     await bench.guard.close();
   });
 
+  it('accepts all writes again if space is freed while it lists the voters', async () => {
+    const bench = new Bench();
+    bench.followers.clear();
+    await Promise.all([bench.setOwn('low'), bench.setOwn('ok')]);
+    await bench.clock.advance(2_000);
+    assert.equal(bench.refuses(create), false);
+    assert.equal(bench.announced.at(-1), 'ok');
+    await bench.guard.close();
+  });
+
   it('detects the loss of a voter whose free disk space it relied on', async () => {
     const bench = new Bench();
     bench.followers.set('n2', 'low');
