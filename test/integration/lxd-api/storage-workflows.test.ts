@@ -4,13 +4,13 @@ import { get, type IncomingMessage } from 'node:http';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import path from 'node:path';
-import { namespaces, resourceQuotas, roleBindings } from '../../src/api/builtin.ts';
-import { images, profiles } from '../../src/api/generated/resources.ts';
-import { readKubeconfig } from '../../src/membership/client/read-kubeconfig.ts';
-import { describeDataDir } from '../../src/membership/files/data-dir.ts';
-import { createClusterApi } from '../../src/runtime/create-cluster-api.ts';
-import { eventually } from '../support/eventually.ts';
-import { useLxc } from '../support/lxc/use-lxc.ts';
+import { namespaces, resourceQuotas, roleBindings } from '../../../src/api/builtin.ts';
+import { images, profiles } from '../../../src/api/generated/resources.ts';
+import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
+import { describeDataDir } from '../../../src/membership/files/data-dir.ts';
+import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
+import { eventually } from '../../support/eventually.ts';
+import { useLxc } from '../../support/lxc/use-lxc.ts';
 
 const { signal } = new AbortController();
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { clusters, instances, snapshots } from '../../src/api/generated/resources.ts';
-import type { InstanceView } from '../../src/lxd/views/instance-view.ts';
-import { useLxc } from '../support/lxc/use-lxc.ts';
+import { clusters, instances, snapshots } from '../../../src/api/generated/resources.ts';
+import type { InstanceView } from '../../../src/lxd/views/instance-view.ts';
+import { useLxc } from '../../support/lxc/use-lxc.ts';
 
 const { signal } = new AbortController();
 
