@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { gitRepositoryLabel } from '../../src/api/cluster/git.ts';
-import type { Operation } from '../../src/api/generated/operation.ts';
-import { type TestClient, createTestClient } from '../support/apiserver/api-client.ts';
-import { type TestApiServer, startTestApiServer } from '../support/apiserver/api-server.ts';
-import { buildCondition } from '../support/build-objects.ts';
-import { musterAs, type Muster } from '../support/clients/muster-as.ts';
-import { elapse } from '../support/elapse.ts';
-import { eventually } from '../support/eventually.ts';
+import { gitRepositoryLabel } from '../../../src/api/cluster/git.ts';
+import type { Operation } from '../../../src/api/generated/operation.ts';
+import { type TestClient, createTestClient } from '../../support/apiserver/api-client.ts';
+import { type TestApiServer, startTestApiServer } from '../../support/apiserver/api-server.ts';
+import { buildCondition } from '../../support/build-objects.ts';
+import { musterAs, type Muster } from '../../support/clients/muster-as.ts';
+import { elapse } from '../../support/elapse.ts';
+import { eventually } from '../../support/eventually.ts';
 
 describe('cli: safeguards for commands with unexpected effects', function () {
   this.timeout(60_000);
