@@ -18,7 +18,13 @@ describe('long: guests without cloud-init', function () {
 
   describe('Debian with the boot units of Incus’ images', () => {
     const { sh } = driveMachine(cluster, 'debian');
-    const untilBooted = () => untilAnswers('debian', 'systemctl is-system-running');
+    // A degraded system has booted too. The log of its failed units then appears in the assertion.
+    const untilBooted = () =>
+      untilAnswers(
+        'debian',
+        `systemctl is-system-running | grep -Ex 'running|degraded' &&
+        systemctl --failed --plain --no-legend | while read -r unit _; do journalctl -n 20 -u "$unit"; done`,
+      );
     before(async () => {
       await muster(`image import --vm ${await buildDebianWithLoader(cluster().directory)} --alias debian`);
       await muster('volume create local data size=8MiB --type block --target n1');
