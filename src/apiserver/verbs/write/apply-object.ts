@@ -51,9 +51,9 @@ export async function applyObject(
   const { value, duplicateFields } = decodeApplyBody(await readBody(exchange));
   await exchange.pace();
   const configuration = readConfiguration(context, place, value);
-  await exchange.pace();
   const application = { place, configuration, duplicateFields, options };
-  return withFreshState(deps.store, exchange.signal, () => {
+  return withFreshState(deps.store, exchange.signal, async () => {
+    await exchange.pace();
     const isNew = deps.store.get(storageKey(kind.prefix, place)) === undefined;
     // A write to a subresource cannot create the object.
     return isNew && info.subresource === undefined

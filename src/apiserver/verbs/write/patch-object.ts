@@ -35,8 +35,8 @@ export async function patchObject(deps: WriteDeps, context: ResourceContext): Pr
   }
   const place = namespacedNameOf(context);
   const { value: patch, duplicateFields } = decodePatchBody(await readBody(exchange));
-  await exchange.pace();
-  return withFreshState(deps.store, exchange.signal, () => {
+  return withFreshState(deps.store, exchange.signal, async () => {
+    await exchange.pace();
     const { entry, stored } = requireStoredObject(deps, kind, place);
     const patched = patcher(stored, patch);
     checkTypeIsKept(kind, patched, stored);
