@@ -6,6 +6,7 @@ import { gitRepositoryLabel } from '../../../src/api/cluster/git.ts';
 import { clusters, gitRepositories, instances, profiles } from '../../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Resource } from '../../../src/api/resource.ts';
+import { joinTokenLabel } from '../../../src/membership/client/join-token-secret.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import { createTestClient } from '../../support/apiserver/api-client.ts';
 import { runMuster } from '../../support/clients/run-muster.ts';
@@ -123,13 +124,14 @@ describe('long: a Git repository of 200 objects on three members', function () {
   });
 
   it('writes nothing at the following syncs', async () => {
-    const all = [...kinds, secrets, events, gitRepositories];
+    // The leader deletes the used join tokens on its own schedule.
+    const readAll = () => readVersions([...kinds, secrets, events, gitRepositories], `!${joinTokenLabel}`);
     // The instances may still be reporting their addresses.
-    const before = await waitUntilStable(() => readVersions(all), 10_000);
+    const before = await waitUntilStable(readAll, 10_000);
     const asked = server.requests.length;
     // Each sync is two requests.
     await waitUntil(() => assert(server.requests.length >= asked + 6), 120_000);
-    assert.deepEqual(await readVersions(all), before);
+    assert.deepEqual(await readAll(), before);
     // This has every object compared with the API again.
     const objects = await readVersions(kinds);
     await git('suspend', 'fleet');
