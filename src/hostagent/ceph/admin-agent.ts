@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { cephName } from '../../api/storage/ceph.ts';
 import type { CephCluster, CephClusterStatusReport } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
+import type { Member } from '../../api/generated/member.ts';
 import { cephClusters as resource } from '../../api/generated/resources.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { isAccessible } from '../../base/is-accessible.ts';
@@ -10,6 +11,7 @@ import { commitStatus, type AgentTools, type Reconcile } from '../shared/agent-t
 import { runCephCommand, pathInCephDirectory, type CephTools } from './ceph-tools.ts';
 import {
   chooseReplicationLayout,
+  hasOsdDaemon,
   listLeavingOsds,
   planPoolDefaults,
   planNoout,
@@ -28,6 +30,7 @@ export interface CephAdminDeps extends AgentTools {
   readonly tools: CephTools;
   readonly cephClusters: Informer<CephCluster>;
   readonly cephDisks: Informer<CephDisk>;
+  readonly members: Informer<Member>;
 }
 
 // The polling interval when idle. It is long because each poll starts Python.
@@ -117,10 +120,17 @@ async function reconcileLayout(
   return layout;
 }
 
-/** Purges emptied OSDs once their members have stopped them. A running OSD would add itself to the map again. */
+/**
+ * Purges emptied OSDs once their members have stopped them. One that boots during its purge adds itself to the map again,
+ * without its UUID, so that no CephDisk would ever remove it.
+ */
 async function purgeEmptied(deps: CephAdminDeps, state: CephState, signal: AbortSignal): Promise<void> {
-  for (const osd of listLeavingOsds(deps.cephDisks.list(), state.osdmap)) {
-    if (osd.isUp || !(await isOsdSafeToDestroy(deps.tools, osd, signal))) continue;
+  for (const disk of deps.cephDisks.list()) {
+    const [osd] = listLeavingOsds([disk], state.osdmap);
+    if (osd === undefined) continue;
+    const mayRun = (): boolean => osd.isUp || hasOsdDaemon(deps.members.get(disk.spec.member), osd.id);
+    // Ceph takes a second to answer, so the members are checked again afterwards.
+    if (mayRun() || !(await isOsdSafeToDestroy(deps.tools, osd, signal)) || mayRun()) continue;
     await applyChanges(deps, [['osd', 'purge', `osd.${osd.id}`, '--yes-i-really-mean-it']], signal);
   }
 }

@@ -1,5 +1,7 @@
+import { isTrue } from '../../api/conditions.ts';
 import type { CephCluster } from '../../api/generated/ceph-cluster.ts';
 import type { CephDisk } from '../../api/generated/ceph-disk.ts';
+import type { Member } from '../../api/generated/member.ts';
 import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import { defaultCephReplicas, findCephDiskShortage, isMajority } from '../../api/storage/ceph.ts';
 import { fileSystemName, summarizeCephState, type CephState, type OsdMap } from './read-report.ts';
@@ -143,6 +145,12 @@ export function listLeavingOsds(disks: readonly CephDisk[], { osds }: OsdMap): r
       },
     ];
   });
+}
+
+/** Whether the member is online and reports a daemon for the OSD. Ceph shows an OSD as down until it has booted. */
+export function hasOsdDaemon(member: Member | undefined, id: number): boolean {
+  const daemons = member?.status?.ceph?.daemons ?? [];
+  return isTrue(member?.status, 'Online') && daemons.some(({ name }) => name === `osd.${id}`);
 }
 
 function planMonitors({ status }: CephCluster, state: CephState): readonly CephCommandArgs[] {

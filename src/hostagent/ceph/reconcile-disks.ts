@@ -19,17 +19,26 @@ const retryMs = 15_000;
 export function createDiskReconciler(ceph: CephHost) {
   const { tools } = ceph;
   const failures = new Map<string, { readonly message: string; readonly untilMs: number }>();
+  /**
+   * The disks that Ceph has called safe to destroy. Once an OSD is down, Ceph gives no answer about it while any
+   * placement group is not clean, and starting it again for that reason would race with its purge.
+   */
+  const emptied = new Set<string>();
 
-  /** Asks Ceph whether a deleted disk's data is still needed. Returns `needed` if Ceph does not respond. */
+  /** Asks Ceph whether a deleted disk's data is still needed. Keeps the previous answer if Ceph gives none. */
   async function evaluateDeleted(
     disk: CephDisk,
     signal: AbortSignal,
   ): Promise<'emptied' | 'needed' | 'purged'> {
+    const uid = uidOf(disk);
     const map = await readOsdMap(tools, signal).catch(() => undefined);
-    if (map === undefined) return 'needed';
-    const [osd] = listLeavingOsds([disk], map);
-    if (osd === undefined) return 'purged';
-    return (await isOsdSafeToDestroy(tools, osd, signal).catch(() => false)) ? 'emptied' : 'needed';
+    if (map !== undefined) {
+      const [osd] = listLeavingOsds([disk], map);
+      if (osd === undefined) return 'purged';
+      if (osd.isIn) emptied.delete(uid);
+      else if (await isOsdSafeToDestroy(tools, osd, signal).catch(() => false)) emptied.add(uid);
+    }
+    return emptied.has(uid) ? 'emptied' : 'needed';
   }
 
   /** Returns undefined if no daemon should run on the disk. A disk without a CephDisk is neither formatted nor erased. */
