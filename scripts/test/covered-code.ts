@@ -10,6 +10,9 @@ export const runsWithVms = new RegExp(
   ].join('|'),
 );
 
+/** The runs that can create a CephCluster. The other runs with Ceph start one that Muster does not manage. */
+export const runsWithManagedCeph = /ceph\/(?:cloud|own-ceph)|slow\/(?:generations|reverts)/;
+
 /** Paths, and the names of the only runs that can depend on them. The first entry that matches counts. */
 export const narrowAreas: readonly (readonly [paths: readonly string[], runs: RegExp])[] = [
   [['web/'], /web|dashboards|pages/],
@@ -19,6 +22,10 @@ export const narrowAreas: readonly (readonly [paths: readonly string[], runs: Re
   [
     ['src/hostagent/instance/qemu/launch-machine.ts', 'src/hostagent/instance/qemu/machine-cgroup.ts'],
     runsWithVms,
+  ],
+  [
+    ['admin-agent', 'plan', 'reconcile-disks'].map((name) => `src/hostagent/ceph/${name}.ts`),
+    runsWithManagedCeph,
   ],
   [['src/hostagent/storage/zfs/'], /zfs|guest-|encrypted-pools/],
   [['test/fixtures/deployers/'], /deployers|opentofu/],

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 import { root } from '../../../../scripts/root.ts';
-import { runsWithVms } from '../../../../scripts/test/covered-code.ts';
+import { runsWithManagedCeph, runsWithVms } from '../../../../scripts/test/covered-code.ts';
 import { listGuestFiles } from '../../../../scripts/test/find-used-files.ts';
 
 const tests = path.join(root, 'test');
@@ -35,6 +35,21 @@ describe('scripts/test/covered-code', () => {
     assert(withVms.includes('long/ceph/ceph-machines.test.ts'));
     assert.deepEqual(
       withVms.filter((name) => !runsWithVms.test(name)),
+      [],
+    );
+  });
+
+  it('names each long run that can create a CephCluster', () => {
+    const creates = /['" ]CephCluster['"\n]|cloud init|'cloud', 'init'/;
+    const withCeph = globSync('{hostile,long,slow}/**/*.test.ts', { cwd: tests }).filter((name) =>
+      listImports(path.join(tests, name)).some(
+        // Its builders return objects for unit tests, and apply nothing.
+        (one) => !one.endsWith('build-objects.ts') && creates.test(read(one)),
+      ),
+    );
+    assert(withCeph.includes('long/ceph/own-ceph.test.ts'));
+    assert.deepEqual(
+      withCeph.filter((name) => !runsWithManagedCeph.test(name)),
       [],
     );
   });
