@@ -44,20 +44,30 @@ describe('long: moves into Ceph and out of it', function () {
     const { spec } = await cluster().get(storagePools, 'shared');
     const ceph = (...words: string[]) =>
       runCommand('ceph', ['--conf', spec.ceph?.configFile ?? '', ...words]);
-    await checkUndo(
-      (words) => runMuster(cluster(), words),
-      'shared',
-      async (name) => {
-        await inside(name, writeRandom(700));
-        // Ceph reports its usage every few seconds.
-        await elapse(15_000, 'expiry');
-        // Lowers the capacity, instead of filling 64 GB.
-        const { stats } = JSON.parse(await ceph('df', '--format=json')) as {
+    const readUsage = async () =>
+      (
+        JSON.parse(await ceph('df', '--format=json')) as {
           stats: Record<'total_bytes' | 'total_used_raw_bytes', number>;
-        };
-        await ceph('osd', 'set-full-ratio', `${(stats.total_used_raw_bytes + 35e6) / stats.total_bytes}`);
-      },
-    );
+        }
+      ).stats;
+    let limitBytes = NaN;
+    async function fill(name: string): Promise<void> {
+      await inside(name, writeRandom(700));
+      // Ceph reports its usage every few seconds.
+      await elapse(15_000, 'expiry');
+      // Lowers the capacity, instead of filling 64 GB.
+      const stats = await readUsage();
+      limitBytes = stats.total_used_raw_bytes + 35e6;
+      await ceph('osd', 'set-full-ratio', `${limitBytes / stats.total_bytes}`);
+    }
+    try {
+      await checkUndo((words) => runMuster(cluster(), words), 'shared', fill);
+    } catch (error) {
+      // These tell a needless drop from a pool that stayed short.
+      console.log(`the capacity was lowered to ${limitBytes} bytes\n${await ceph('df')}`);
+      console.log(await cluster().kubectl(['get', 'events', '--all-namespaces']));
+      throw error;
+    }
     await ceph('osd', 'set-full-ratio', '0.95');
   });
 
