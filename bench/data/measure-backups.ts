@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { backupSchedules } from '../../src/api/generated/resources.ts';
 import { measureCost } from './measure-cost.ts';
-import { findRootfs, record, recordCold, remove, run, type Site, results } from './site.ts';
+import { emptyTrash, findRootfs, record, recordCold, remove, run, type Site, results } from './site.ts';
 import type { Subject } from './subjects.ts';
 import { setLoad, withPause } from './workload.ts';
 
@@ -55,6 +55,9 @@ async function measureOverwrite(site: Site, { name, change }: Subject): Promise<
   const before = await readFetchedBytes();
   await recordCold(`${name}: overwrite after 1%`, site.hosts, () => restore(site, name, '--overwrite'));
   results.figures[`${name}: fetched`] = (await readFetchedBytes()) - before;
+  // The former disk stays as a snapshot, which each later move would send in full, and in the trash, where `findRootfs` sees it.
+  await site.cluster.kubectl(['delete', 'snapshots', '--all']);
+  await emptyTrash(site);
 }
 
 export async function measureBackups(site: Site, { name, change }: Subject): Promise<void> {

@@ -64,10 +64,15 @@ export async function findRootfs({ cluster }: Site, name: string): Promise<strin
   const pattern = ['-path', `*/default_${name}_*/rootfs`, '-not', '-path', '*@*'];
   const rootfs = (await run('find', pools, '-maxdepth', '4', ...pattern)).trim();
   assert(rootfs !== '', `no disk of ${name}`);
+  assert(!rootfs.includes('\n'), `several disks of ${name}: ${rootfs}`);
   return rootfs;
 }
 
-export async function remove({ muster }: Site, name: string): Promise<void> {
-  await muster(`delete ${name} --force`);
+export async function emptyTrash({ muster }: Site): Promise<void> {
   await muster('trash purge --all --yes');
+}
+
+export async function remove(site: Site, name: string): Promise<void> {
+  await site.muster(`delete ${name} --force`);
+  await emptyTrash(site);
 }

@@ -121,11 +121,11 @@ ${formatMarkdownTable(['result', 'container', 'VM', 'target', 'met'], targets)}
 
 ## Design limits
 
-- **A restore takes a tenth longer than \`restic restore\`.** It has a fixed start of about 1.5 s. For the VM it needs less CPU time than restic, but keeps only 1.5 cores busy: musterd's main thread hashes each blob and the whole disk, and writes the stream.
-- **A later backup reads more than the changed files.** The metadata and those files are what "backup after 1%, restic" reads. Muster adds their neighbors in each piece, and the sample of 2%. The whole backup takes about 2 s longer than restic.
+- **A VM's restore takes longer than \`restic restore\`.** It has a fixed start of about 1.5 s, and keeps only 1.5 cores busy: musterd's main thread hashes each blob and the whole disk, and writes the stream.
+- **A later backup reads more than the changed files.** The metadata and those files are what "backup after 1%, restic" reads. Muster adds their neighbors in each piece, and the sample of 2%. The whole backup of the container takes 2 to 3 s longer than restic's.
 - **A first transfer is bound by CPU time**, as LXD's is. Half of it is btrfs: see "btrfs send and receive alone". By the CPU times in \`/proc\`, a third is TLS and HTTP in the two daemons.
 - **Writes can stall while btrfs frees deleted subvolumes.** Samples of \`/proc/PID/stack\` show PostgreSQL and \`btrfs-cleaner\` both waiting to reserve metadata.
-  The standby copies are measured soon after moves that deleted whole disks. With \`--only db --steps standby\`, their longest pause is 0.11 s.
+  The standby copies are measured soon after moves that deleted whole disks, so their longest pause is between 0.1 and 2.5 s in different runs.
 - **A move pauses for more than a restart.** The stop took ${figure('db: phase Stopping')} s, and the last pass ${figure('db: phase Finishing')} s. By the times of its processes, nearly all of that pass is \`btrfs send\` and \`btrfs receive\` of the pages that PostgreSQL writes at its shutdown, which no earlier pass can have.
   That pass takes 1.6 to 2.9 s in different runs, which gives ratios of 2.1 to 3.2. The rest is the start on the target.
 
