@@ -24,9 +24,15 @@ export function findUsedFiles(
       ...(text.match(/[\w.-]+\.(?:ts|sh)\b/g) ?? []),
       ...listGuestFiles(text).map((one) => path.basename(one)),
     ];
-    for (const other of names.flatMap((name) => filesByName.get(name) ?? [])) used.add(other);
+    for (const other of names.flatMap((name) => filesByName.get(name) ?? []))
+      if (canReach(file, text, other)) used.add(other);
   }
   return used;
+}
+
+/** Benchmarks share base names with the helpers that every run loads, and other code can reach them only by their path. */
+function canReach(file: string, text: string, other: string): boolean {
+  return !other.startsWith('bench/') || file.startsWith('bench/') || text.includes(other);
 }
 
 /** Returns the files that hold the cases which a test runs in a guest. */

@@ -10,7 +10,7 @@ import { findUsedFiles } from '../../../../scripts/test/find-used-files.ts';
 const texts = new Map([
   ['test/long/storage/lvm.test.ts', "import { a } from '../../support/imported.ts'; describeInGuest('lvm');"],
   ['scripts/test/seed.ts', "read('docs/how-to/read.md'); // as docs/how-to/moving.md says"],
-  ['test/guest/lvm.ts', "import { b } from '../support/in-guest.ts';"],
+  ['test/guest/lvm.ts', "import '../support/in-guest.ts'; import '../../bench/api/peer.ts';"],
   ['test/guest/zfs.ts', "import { c } from '../support/unused.ts';"],
   ['test/support/imported.ts', "spawn('sh', [path.join(import.meta.dirname, 'boot.sh')]);"],
   ['test/support/boot.sh', 'node "$here/started.ts" scripts/package/target.ts'],
@@ -18,6 +18,9 @@ const texts = new Map([
   ['test/support/started.ts', "import { a } from './imported.ts';"],
   ['test/support/in-guest.ts', "import { d } from '../../scripts/test/seed.ts';"],
   ['test/support/unused.ts', ''],
+  ['bench/data/imported.ts', ''],
+  ['bench/api/peer.ts', "import { f } from '../kit/load.ts';"],
+  ['bench/kit/load.ts', ''],
 ]);
 const run = {
   name: 'long/storage/lvm.test.ts',
@@ -36,6 +39,7 @@ describe('scripts/test/evaluate-pass', () => {
       'test/slow/waits.test.ts',
       'test/guest/zfs.ts',
       'test/support/unused.ts',
+      'bench/data/imported.ts',
       'test/last-passes.json',
       'CHANGELOG.md',
       'docs/how-to/moving.md',
@@ -51,6 +55,8 @@ describe('scripts/test/evaluate-pass', () => {
     'test/guest/lvm.ts',
     'test/support/imported.ts',
     'test/support/started.ts',
+    'bench/api/peer.ts',
+    'bench/kit/load.ts',
     'test/support/in-guest.ts',
     'test/support/boot.sh',
     'scripts/lab/spec.ts',
