@@ -194,7 +194,8 @@ export const disruptions = {
   },
   'replacing rollout': {
     phases: { deleting: ({ metadata }) => metadata.deletionTimestamp !== undefined },
-    holder: /InstanceSet /,
+    // A restore that is planned just after the replacement finds a new instance without a disk.
+    holder: /InstanceSet |its set has recreated it/,
     root: 'none',
     endsInstance: true,
     needsSet: 'Replace',
