@@ -80,6 +80,7 @@ The figures are the seconds of each whole command, the median of ${flags.samples
 ${formatMarkdownTable(["the other tenant's load", ...Object.keys(steps)], rows)}
 
 Moves and Transfers have queues of their own, which these commands do not use.
+Queues do not share CPU time: twelve restores keep both cores busy, and the ratios of that row are between 2.5 and 7 in different runs.
 
 The last two rows show what queues cannot share: the bandwidth of the one disk that holds the pool and the store. A large copy is written as it goes, so it delays other flushes about as much as a guest's own writes do.
 [Security](../explanation/security.md#denial-of-service) says how to avoid that.

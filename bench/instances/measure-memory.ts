@@ -56,6 +56,7 @@ export async function measureMemory(
   });
   const rows = await Promise.all(measuring);
   return `Memory in MB of the daemons, helpers and monitors of all members, excluding the containers' own processes. PSS counts shared pages once.
+In a whole run, Muster's total includes what [the wear](#wear) has added, which LXD does not go through.
 
 ${formatMarkdownTable(['', `PSS with ${count}`, 'PSS per container', 'RSS per container'], rows)}`;
 }
