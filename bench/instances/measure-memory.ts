@@ -80,6 +80,8 @@ export async function measureWear(system: MusterSystem, image: string, isQuick: 
         await useUp(system, name);
       },
     );
+    // The trash keeps each deleted instance for a day, so it would grow throughout the run.
+    await system.emptyTrash();
     const after = await sampleHosts(system);
     const done = (stretch * operations) / stretches;
     const cpuSeconds = after.cpuSeconds - before.cpuSeconds;
@@ -101,7 +103,7 @@ export async function measureWear(system: MusterSystem, image: string, isQuick: 
   }
   await discard(system, names);
   return `Muster with ${count} containers running and Events at their limit, while three more at a time go through a cycle of ${operationsPerLife} operations: launch, stop, start, eight
-execs, seven pushes, stop, delete. Figures are totals over all members; CPU is the time used by their long-running processes since the previous row.
+execs, seven pushes, stop, delete. The trash is emptied before each row. Figures are totals over all members; CPU is the time used by their long-running processes since the previous row.
 
 ${formatMarkdownTable(['operations', 'writes', 'Events', 'PSS MB', 'of it dqlite', 'processes', 'open files', 'CPU s', 'launch ms'], rows)}`;
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { link } from 'node:fs/promises';
 import path from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { urlToHttpOptions } from 'node:url';
 
 import { events } from '../../src/api/builtin.ts';
@@ -13,6 +14,7 @@ import {
   members as memberResource,
   snapshots,
   storagePools,
+  trashItems,
 } from '../../src/api/generated/resources.ts';
 import { systemClock } from '../../src/base/clock.ts';
 import { createLogger } from '../../src/base/logger.ts';
@@ -27,6 +29,7 @@ import { forEachAtOnce, namesOf, timeoutMs, pools, type DiskSystem, type Launch 
 const apiVersion = 'muster.dev/v1alpha1';
 const namespace = 'default';
 const keptEvents = 10_000;
+const trashPollMs = 500;
 export const instancesPath = `/apis/${apiVersion}/namespaces/${namespace}/instances`;
 
 export async function startMuster(
@@ -97,6 +100,17 @@ export class MusterSystem implements DiskSystem {
     await forEachAtOnce(namesOf(metadata.name, keptEvents), 32, async (name) => {
       await this.#api.create(events, { ...model, metadata: { name, namespace } }, signal);
     });
+  }
+
+  /** Returns when the members have erased every disk in the trash. */
+  async emptyTrash(): Promise<void> {
+    const signal = AbortSignal.timeout(timeoutMs);
+    const listItems = async () => (await this.#api.list(trashItems, { namespace }, signal)).items;
+    for (let items = await listItems(); items.length > 0; items = await listItems()) {
+      for (const { metadata } of items.filter((item) => item.metadata.deletionTimestamp === undefined))
+        await this.#api.delete(trashItems, { name: metadata.name, namespace }, {}, signal);
+      await delay(trashPollMs, undefined, { signal });
+    }
   }
 
   async readAccelerator(name: string): Promise<string> {
