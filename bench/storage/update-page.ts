@@ -10,11 +10,10 @@ export function updatePage(
   rows: readonly Row[],
   { megabytes, load }: Readonly<Record<'load' | 'megabytes', number>>,
 ): string {
-  const [tables = ''] = page.split('## What an operation runs');
   const cellsOf = (driver: string): readonly (readonly string[])[] => {
     const fresh = rows.filter((row) => row.driver === driver);
     if (fresh.length > 0) return fresh.map((row) => [...formatRow(row), `${megabytes}`, load.toFixed(1)]);
-    const lines = tables.split('\n').filter((line) => line.startsWith(`| ${driver}: `));
+    const lines = page.split('\n').filter((line) => line.startsWith(`| ${driver}: `));
     return lines.map((line) => line.split(/ *\| */).slice(1, -1));
   };
   const tableOf = (names: readonly string[]): string => formatMarkdownTable(header, names.flatMap(cellsOf));
@@ -24,6 +23,7 @@ Written by \`npm run bench:storage\`; \`-- --only dir,lvm\` updates only those r
 
 The instance is stopped and holds the given amount of incompressible data, from an image that is already in the pool. Nothing changes between the snapshot and the restore.
 "Clone" creates an instance from that snapshot, and "delete" deletes it. "Load" is the host's load average after that driver.
+**A delete does less work in Muster**, which moves the disk to [the trash](../how-to/undo-a-mistake.md) and erases it later. LXD erases it at once.
 [ADR 124](../adr/0124-reuse-listings-of-local-pools.md) explains where Muster does more work than LXD.
 
 ## On the host
@@ -35,31 +35,23 @@ ${tableOf(drivers.filter((name) => !emulatedDrivers.includes(name)))}
 ## In an emulated host
 
 One member of each system, both in one QEMU guest with one CPU and no KVM. **These are not the times of a real host**: the guest's clock counts each instruction as
-one nanosecond, and real time only while it waits. Disk flushes are free. Compare only the two columns of a row, and only roughly where there is one sample.
+one nanosecond, and real time only while it waits. Disk flushes are free. Compare only the two columns of a row.
 
 - The files have 2 MB each, and a transfer is a clone in a second pool of the same driver on the same member. LXD is called on its Unix socket, Muster over TLS.
 - LVM uses a thin pool. LVM and ZFS are backed by files, and there is no udev. musterd runs as it is shipped, with Node's compilers.
-- Ceph has one OSD, outside the guest. Both map RBD with the kernel. LXD mounts CephFS with the kernel, Muster with \`ceph-fuse\`.
+- Ceph has one OSD, outside the guest. LXD mounts CephFS with the kernel, Muster with \`ceph-fuse\`. \`--only ceph\` measures RBD, which both map with the kernel.
 - CephFS holds no instances in either system, so its rows measure a volume with the same files.
 
 ${tableOf(emulatedDrivers)}
 
-## What an operation runs
+## Where the time goes
 
-\`npm run bench:storage -- --only lvm,zfs --profile\` prints each program and API write. Without shells and small helpers:
+\`npm run bench:storage -- --only lvm,zfs --profile\` prints each program and API write of an operation.
 
-| operation     | Muster                                                   | LXD                                              |
-| ------------- | -------------------------------------------------------- | ------------------------------------------------ |
-| lvm: snapshot | \`lvcreate\`                                               | \`lvcreate\`, 2 \`lvchange\`                         |
-| lvm: restore  | \`umount\`, \`lvcreate\`, \`lvremove\`, 3 \`lvchange\`, \`mount\`  | \`lvrename\`, \`lvcreate\`, \`lvremove\`, 4 \`lvchange\` |
-| lvm: delete   | \`umount\`, \`lvremove\`                                     | 3 \`lvs\`, \`lvremove\`                              |
-| zfs: snapshot | 2 \`zfs\`: snapshot, clone                                 | 2 \`zfs\`                                          |
-| zfs: restore  | \`umount\`, 4 \`zfs\`: clone, promote, destroy, set; \`mount\` | 4 \`zfs\`                                          |
-| zfs: delete   | \`umount\`, \`zfs destroy\`                                  | 5 \`zfs\`                                          |
-
-- **A restore on ZFS** spends a quarter of its time on seven API writes before the first program, most of which record its Operation.
-- **A restore on \`dir\`** compares every byte that it keeps, builds a second tree of hard links and removes the first, so that a crash never leaves a mixed volume. LXD runs \`rsync\` in place.
-- **A transfer on btrfs** runs \`btrfs send\` and \`btrfs receive\` in both systems. Muster needs about a fifth more CPU time: the stream also passes through \`muster-session\` on each side.
+- **A restore** keeps the former disk in the trash. On \`dir\` it therefore copies every file, while LXD runs \`rsync\` in place.
+  With the trash off, it [links the files that are unchanged](../adr/0123-copy-only-files-that-differ.md).
+- **A transfer on btrfs** runs \`btrfs send\` and \`btrfs receive\` in both systems. In Muster, the stream also passes through \`muster-session\` on each side.
+- **On CephFS**, snapshots, restores and clones take several times as long as LXD's. How much of that is due to \`ceph-fuse\` has not been measured.
 `;
 }
 
