@@ -10,8 +10,11 @@ import {
 import { HostError, type FailedCommand, type HostErrorCode } from './host-error.ts';
 
 const lastLinesChars = 400;
-/** The C library's text for ENOSPC and EDQUOT, and that of ZFS. The programs in a pipeline have no exit code for them. */
-const noSpace = /No space left on device|(?:Disk|space) quota exceeded/;
+/**
+ * The C library's text for ENOSPC and EDQUOT, and that of ZFS. The programs in a pipeline have no exit code for them.
+ * GNU tar names no cause if the space ends within a block.
+ */
+const noSpace = /No space left on device|(?:Disk|space) quota exceeded|Wrote only \d+ of \d+ bytes?/;
 export const hungDeviceMessage = 'it is waiting for a disk or device that does not respond';
 
 /** Returns undefined if the command succeeded. */

@@ -46,6 +46,12 @@ describe('hostagent/exec/command-error', () => {
       want: '[NoSpace] running ip failed with exit code 1: write: No space left on device',
     },
     {
+      name: 'knows a full disk by a short write of tar',
+      ending: { kind: 'exited', exitCode: 2 },
+      stderr: 'tar: rootfs/a: Wrote only 1024 of 10240 bytes',
+      want: '[NoSpace] running ip failed with exit code 2: Wrote only 1024 of 10240 bytes; free some space, or enlarge the pool or disk',
+    },
+    {
       name: 'reports a full disk once, without the paths',
       ending: { kind: 'exited', exitCode: 1 },
       stderr:
