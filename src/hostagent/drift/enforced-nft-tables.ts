@@ -50,20 +50,20 @@ export class EnforcedNftTables {
 
   /** Runs a script, and from then on keeps the tables as `wanted` has them. */
   load(script: string, signal: AbortSignal, wanted = script): Promise<void> {
-    return this.#turns.take('', signal, async () => {
-      if (script !== '') await this.#run('nft', ['-f', '-'], script, signal);
-      this.keep(wanted);
-    });
+    return this.#loadInOrder([script], signal, wanted);
   }
 
-  /** Like `load`, for a caller that has seen another version in the kernel. If the wanted one was kept already, that is a repair. */
-  async replace(script: string, signal: AbortSignal, wanted = script): Promise<void> {
-    const { names, tables } = parseTableScript(script === '' ? '' : wanted);
+  /**
+   * Like `load`, for a caller that has seen another version in the kernel. If the wanted one was kept already, that is a repair.
+   * Each script is a transaction of its own, and no repair runs between them.
+   */
+  async replace(scripts: readonly string[], signal: AbortSignal, wanted = scripts.join('')): Promise<void> {
+    const { names, tables } = parseTableScript(scripts.every((script) => script === '') ? '' : wanted);
     const known = names.flatMap((name) => this.#tables.get(name) ?? []);
     const isRepair =
       known.length === tables.length &&
       known.every(({ isPending, text }, at) => !isPending && text === tables[at]?.text);
-    await this.load(script, signal, wanted);
+    await this.#loadInOrder(scripts, signal, wanted);
     if (isRepair) this.onRestored?.(tables);
   }
 
@@ -120,6 +120,13 @@ export class EnforcedNftTables {
     const left = drifted.filter((table) => this.#isCurrent(table) && !repaired.includes(table));
     // An interface may have disappeared with its instance.
     return { repaired, failed: await this.#selectInUse(left, signal) };
+  }
+
+  #loadInOrder(scripts: readonly string[], signal: AbortSignal, wanted: string): Promise<void> {
+    return this.#turns.take('', signal, async () => {
+      for (const script of scripts) if (script !== '') await this.#run('nft', ['-f', '-'], script, signal);
+      this.keep(wanted);
+    });
   }
 
   /** An interface that is down may be getting its rules from a helper right now. */

@@ -20,6 +20,22 @@ export function buildSetMatchRule(
   return items.length === 0 ? [] : [build(`{ ${[...new Set(items)].join(', ')} }`)];
 }
 
+/**
+ * Returns rules that go to the chain of the packet's key. A packet that is still in the old rules during an update can miss in
+ * their map, though not in their sets. It is then dropped, because it would otherwise skip its chain.
+ */
+export function buildGotoMapRules(
+  selector: string,
+  chains: readonly (readonly [key: string, chain: string])[],
+): readonly string[] {
+  const entries = chains.map(([key, chain]) => `${key} : goto ${chain}`);
+  const keys = chains.map(([key]) => key);
+  return [
+    ...buildSetMatchRule(entries, (map) => `${selector} vmap ${map}`),
+    ...buildSetMatchRule(keys, (set) => `${selector} ${set} drop`),
+  ];
+}
+
 export function formatChainHook(type: 'filter' | 'nat', name: string, priority: number): string {
   return `type ${type} hook ${name} priority ${priority}; policy accept;`;
 }

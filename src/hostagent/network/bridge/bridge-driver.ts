@@ -243,7 +243,7 @@ async function putPiece(
       return;
     case bridgeComponentIds.firewall:
     case bridgeComponentIds.trunk:
-      await enforcedNftTablesOf(commands).replace(piece.text, signal);
+      await enforcedNftTablesOf(commands).replace([piece.text], signal);
       return;
     case bridgeComponentIds.forwardIpv4:
       await enableForwarding(commands, 'ipv4', signal);

@@ -23,6 +23,7 @@ import {
   expectNetfilterAndHairpin,
 } from './bridge-switches.ts';
 import {
+  buildNewSetsScript,
   buildNftUpdateScript,
   nftListContentsArgs,
   emptyPolicyTables,
@@ -204,7 +205,8 @@ export class BridgePolicies {
       bridge,
     );
     const text = buildNftUpdateScript(bridge, tables, present);
-    await enforcedNftTablesOf(commands).replace(text, signal, buildReplaceTablesScript(bridge, tables));
+    const scripts = [buildNewSetsScript(bridge, tables, present), text];
+    await enforcedNftTablesOf(commands).replace(scripts, signal, buildReplaceTablesScript(bridge, tables));
     if (!text.includes('delete table bridge ')) return;
     await enforcedHostStateOf(commands).release(this.#path);
     await disableBridgeNetfilter(commands, bridge, signal);

@@ -75,6 +75,24 @@ export function parseContents(text: string, networkInterface: string): TableCont
 }
 
 /**
+ * Returns the transaction that must precede `buildNftUpdateScript`, or an empty string. On Linux 6.18, an interval set is still empty
+ * for a moment after the rules of its own transaction have taken effect, so a packet could pass a rule that drops it.
+ */
+export function buildNewSetsScript(
+  networkInterface: string,
+  { inet }: PolicyTables,
+  present: TableContents,
+): string {
+  const missing = [...inet.sets].filter(([name]) => !present.has(`inet set ${name}`));
+  if (missing.length === 0) return '';
+  return `table inet ${policyTable(networkInterface)} {\n${missing.map((set) => `${formatSet(set)}\n`).join('')}}\n`;
+}
+
+function formatSet([name, body]: readonly [string, string]): string {
+  return `  set ${name} { ${body}; }`;
+}
+
+/**
  * Returns one transaction, or an empty string if nothing changes. The tables are flushed, not replaced: a packet could pass
  * a hook's new chain just before the change and the old one just after it, and find both without rules.
  */
@@ -98,14 +116,7 @@ export function buildNftUpdateScript(
       `flush table ${table}`,
       ...stale.map((one) => one.replace(/^\w+ (\w+)/, `delete $1 ${table}`)),
       `table ${table} {`,
-      ...[...sets].flatMap(([name, body]) =>
-        present.has(`${family} set ${name}`) ? [] : `  set ${name} { ${body}; }`,
-      ),
-      ...Object.entries(chains).flatMap(([name, rules]) => [
-        `  chain ${name} {`,
-        ...rules.map((rule) => `    ${rule}`),
-        '  }',
-      ]),
+      ...formatChains(chains),
       '}',
     ];
   });
@@ -115,12 +126,21 @@ export function buildNftUpdateScript(
 /** Returns the script that replaces the tables, whatever they hold. */
 export function buildReplaceTablesScript(networkInterface: string, tables: PolicyTables): string {
   return (['inet', 'bridge'] as const)
-    .map(
-      (family) =>
-        dropTable(`${family} ${policyTable(networkInterface)}`) +
-        buildNftUpdateScript(networkInterface, { ...emptyPolicyTables, [family]: tables[family] }, new Set()),
-    )
+    .map((family) => {
+      const table = `${family} ${policyTable(networkInterface)}`;
+      const { chains, sets } = tables[family];
+      const body = [...[...sets].map(formatSet), ...formatChains(chains)];
+      return dropTable(table) + (body.length === 0 ? '' : `table ${table} {\n${body.join('\n')}\n}\n`);
+    })
     .join('');
+}
+
+function formatChains(chains: Chains): readonly string[] {
+  return Object.entries(chains).flatMap(([name, rules]) => [
+    `  chain ${name} {`,
+    ...rules.map((rule) => `    ${rule}`),
+    '  }',
+  ]);
 }
 
 /** A target sees its client's address, unless the reply would then bypass this member. */

@@ -8,6 +8,7 @@ import {
   formatChainHook,
   matchPorts,
   filterByIpFamily,
+  buildGotoMapRules,
   buildSetMatchRule,
   type Chains,
 } from '../../../system/nft-syntax.ts';
@@ -94,6 +95,8 @@ function renderPorts(receivers: readonly Guarded[], senders: readonly Guarded[])
         receivers.map(({ id, mark }) => `"${id}" : ${mark}`),
         (map) => `meta mark set oifname map ${map}`,
       ),
+      // The map can miss during an update: see `buildGotoMapRules`.
+      `meta mark & 0xff000000 != ${unjudged} drop`,
       'ether daddr & 01:00:00:00:00:00 == 01:00:00:00:00:00 accept',
       // A flooded frame for another NIC is dropped, because rejecting it would send a reply in that NIC's name.
       ...buildSetMatchRule(hwaddrs(receivers), (set) => `oifname . ether daddr ${set} accept`),
@@ -165,9 +168,9 @@ function renderEntries({ interface: name, ipv4, ipv6 }: Bridge, senders: readonl
       'ct status dnat goto from_host',
     ],
     from_host: [...pass('accept', ...answers, ...ofTheLink, ...leaseOffers), 'jump by_address'],
-    by_sender: buildSetMatchRule(
-      senders.map(({ hwaddr, chain }) => `${hwaddr} : goto ${chain}`),
-      (map) => `ether saddr vmap ${map}`,
+    by_sender: buildGotoMapRules(
+      'ether saddr',
+      senders.map(({ hwaddr, chain }) => [hwaddr, chain]),
     ),
   };
 }
@@ -220,11 +223,9 @@ function renderReceivers(
     ],
     by_address: [
       ...ipFamilies.flatMap((family) =>
-        buildSetMatchRule(
-          [...chainAt]
-            .filter(([one]) => ipFamilyOf(one) === family)
-            .map(([one, chain]) => `${one} : goto ${chain}`),
-          (map) => `${family} daddr vmap ${map}`,
+        buildGotoMapRules(
+          `${family} daddr`,
+          [...chainAt].filter(([one]) => ipFamilyOf(one) === family),
         ),
       ),
       ...receivers.flatMap(({ routes, chain }) =>
