@@ -82,7 +82,7 @@ export function createNicPortFilter(commands: CommandRunner, directory: string):
           tables.keep(text);
           return;
         }
-        await tables.replace(text, signal).catch(async (error: unknown) => {
+        await tables.replace([text], signal).catch(async (error: unknown) => {
           // The interface may have disappeared with its instance.
           if ((await listLinks(signal)).has(id)) throw error;
         });
