@@ -272,16 +272,17 @@ describe('daemon: a Git repository', function () {
         kind: plans.kind,
         spec: { namespace, ...spec },
       });
-    const planFile = async (object: object, name = 'main') =>
-      (await plan({ repository: name, files: [{ file: 'f.yaml', text: JSON.stringify(object) }] })).body;
+    const planFile = async (object: object) => {
+      const changed = [{ file: 'f.yaml', text: JSON.stringify(object) }];
+      const { body } = await plan({ repository: 'main', files: changed });
+      // The deadline for undoing an erasure depends on the second in which the plan is made.
+      return JSON.stringify(body).replaceAll(/until [\d:T-]+Z/g, 'until TIME');
+    };
     assert.deepEqual(await planFile(secret('right')), await planFile(secret('wrong')));
     assert.deepEqual(await planFile(encrypted), await planFile(secret('wrong')));
     const asData = (guess: string) => secret('', { stringData: undefined, data: { password: btoa(guess) } });
     assert.deepEqual(await planFile(asData('right')), await planFile(asData('wrong')));
-    assert.match(
-      JSON.stringify(await planFile(buildConfigMap('a', '1', 'default'))),
-      /"Refused".*:git\\" cannot/,
-    );
+    assert.match(await planFile(buildConfigMap('a', '1', 'default')), /"Refused".*:git\\" cannot/);
     const changes = [{ action: 'Apply', object: buildConfigMap('a', '2') }];
     assert.match(JSON.stringify((await plan({ changes })).body), /"Refused".*:ci\\" cannot/);
     const refused = await Promise.all([
