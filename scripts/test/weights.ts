@@ -31,6 +31,8 @@ export const weights: Readonly<Record<string, number>> = {
   long: 50,
   // Its emulator has two CPUs and a raised priority, so it starves the runs beside it.
   'long/hosts/stock-host.test.ts': 200,
+  // It emulates two hosts with two CPUs each. With half a CPU, their API misses the client's timeout.
+  'long/hosts/hosts-from-machines.test.ts': 250,
 };
 
 /** The long runs that keep a CPU busy: they emulate whole hosts, install a system, load a database, or run Ceph. */
