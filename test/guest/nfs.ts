@@ -44,9 +44,10 @@ async function get(device: string, index: number): Promise<number | undefined> {
   return read.subarray(1).equals(read.subarray(0, -1)) ? read[0] : undefined;
 }
 
+/** The port stays in the bridge. Outside it, a port from which the bridge has its MAC address still delivers to the server. */
 function cutOff(member: Member): Disposable {
-  guest.run(`ip link set ${member} nomaster`);
-  return { [Symbol.dispose]: () => void guest.run(`ip link set ${member} master br0`) };
+  guest.run(`bridge link set dev ${member} state disabled`);
+  return { [Symbol.dispose]: () => void guest.run(`bridge link set dev ${member} state forwarding`) };
 }
 
 describe('contract:', () => {
