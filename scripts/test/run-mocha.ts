@@ -7,7 +7,7 @@ import { root } from '../root.ts';
 import { buildEnvironment } from './build-environment.ts';
 import type { Level } from './levels.ts';
 import type { Run } from './plan-runs.ts';
-import { runVariable } from './leftovers.ts';
+import { buildMarkCommand, runVariable } from './leftovers.ts';
 
 const c8 = path.join(root, 'node_modules', 'c8', 'bin', 'c8.js');
 const leastCoveredPercent = 90;
@@ -55,7 +55,7 @@ export interface Interruption {
 interface RunOptions {
   readonly seed: number;
   readonly recordedSeconds: number | undefined;
-  /** The value of `runVariable`. */
+  /** From `createMark`. */
   readonly mark?: string;
 }
 
@@ -68,7 +68,8 @@ export function runMocha(
   const options = ['--timeout', String(level.timeoutMs), '--reporter', 'test/support/reporter.ts'];
   const launcher = launchers[name];
   const command = [process.execPath, ...coverageOf(level), mocha, ...options, ...files];
-  const child = spawn('env', [...(launcher ?? []), ...command], {
+  const marker = level.isLong === true && mark !== undefined ? buildMarkCommand(mark) : [];
+  const child = spawn('env', [...marker, ...(launcher ?? []), ...command], {
     cwd: root,
     env: { ...buildEnvironment(level, seed), [runVariable]: mark },
     stdio: ['ignore', 'pipe', 'pipe'],

@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 
 import { root } from '../root.ts';
@@ -9,7 +8,7 @@ import { digestFiles, durations, failures, lastPasses } from './records.ts';
 import { runByWeight } from './run-by-weight.ts';
 import { runMocha, type Interruption, type Outcome } from './run-mocha.ts';
 import { weigh, weightPerCpu } from './weights.ts';
-import { findLasting, listMountsAndLoopDevices, listProcessesOf } from './leftovers.ts';
+import { createMark, findLasting, listMountsAndLoopDevices, listProcessesOf } from './leftovers.ts';
 import { trackPendingPasses, type PendingPasses } from './pending-passes.ts';
 
 export interface Round {
@@ -84,7 +83,7 @@ async function runAndRecord(
   const before = listMountsAndLoopDevices();
   console.log(`test: started ${name}`);
   const startedMs = performance.now();
-  const mark = randomUUID();
+  const mark = createMark();
   const ended = await runMocha(run, { seed, recordedSeconds, mark }, interruption);
   const seconds = (performance.now() - startedMs) / 1000;
   const processes = level.isLong ? await findLasting(() => listProcessesOf(mark)) : [];
