@@ -15,10 +15,10 @@ export const runsWithManagedCeph = /ceph\/(?:cloud|own-ceph)|slow\/(?:generation
 
 /** Paths, and the names of the only runs that can depend on them. The first entry that matches counts. */
 export const narrowAreas: readonly (readonly [paths: readonly string[], runs: RegExp])[] = [
-  [['web/'], /web|dashboards|pages/],
+  [['web/'], /web|dashboards|pages|undo-upgrade/],
   [['docs/', 'README.md'], /pages/],
   [['src/cli/adopt/'], /adopt|old-hosts|pages/],
-  [['src/cli/compose/'], /compose|application-containers|pages/],
+  [['src/cli/compose/'], /compose|application-containers|pages|slow\/secrets/],
   [
     ['src/hostagent/instance/qemu/launch-machine.ts', 'src/hostagent/instance/qemu/machine-cgroup.ts'],
     runsWithVms,
