@@ -20,8 +20,10 @@ export function findUsedFiles(
     // A comment that points to a page does not read it.
     const pages = text.match(/(?<=')[\w./-]+\.md(?=')/g) ?? [];
     for (const page of pages) used.add(page);
+    // A path into `src/` names no helper, even if one has the same base name.
+    const withoutSources = text.replaceAll(/\bsrc\/[\w./-]+/g, '');
     const names = [
-      ...(text.match(/[\w.-]+\.(?:ts|sh)\b/g) ?? []),
+      ...(withoutSources.match(/[\w.-]+\.(?:ts|sh)\b/g) ?? []),
       ...listGuestFiles(text).map((one) => path.basename(one)),
     ];
     for (const other of names.flatMap((name) => filesByName.get(name) ?? []))

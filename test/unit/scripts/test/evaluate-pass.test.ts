@@ -15,7 +15,7 @@ const texts = new Map([
   ['test/support/imported.ts', "spawn('sh', [path.join(import.meta.dirname, 'boot.sh')]);"],
   ['test/support/boot.sh', 'node "$here/started.ts" scripts/package/target.ts'],
   ['scripts/package/target.ts', ''],
-  ['test/support/started.ts', "import { a } from './imported.ts';"],
+  ['test/support/started.ts', "import { a } from './imported.ts'; import '../../src/base/unused.ts';"],
   ['test/support/in-guest.ts', "import { d } from '../../scripts/test/seed.ts';"],
   ['test/support/unused.ts', ''],
   ['bench/data/imported.ts', ''],
