@@ -88,11 +88,13 @@ async function main(): Promise<boolean> {
   });
   for (const { name, why } of due) console.log(`${name}: ${why}`);
   const hours = due.reduce((sum, { name }) => sum + (seconds[name] ?? 0), 0) / 3_600;
+  const unmeasured = due.filter(({ name }) => seconds[name] === undefined).length;
+  const notCounted = unmeasured === 0 ? '' : `, not counting ${unmeasured} without a recorded duration`;
   const subject = head.slice(0, 8);
   console.log(
     due.length === 0
       ? `${subject} may be released: all ${runs.length} long runs have passed`
-      : `\n${subject} may not be released: ${due.length} of ${runs.length} long runs are due, and take ${hours.toFixed(1)} hours one after the other`,
+      : `\n${subject} may not be released: ${due.length} of ${runs.length} long runs are due, and take ${hours.toFixed(1)} hours one after the other${notCounted}`,
   );
   return due.length === 0;
 }
