@@ -17,6 +17,11 @@ const hideLoopDevices = 'mount -t tmpfs none /sys/block && exec "$@"';
 const isolatedRunner = ['unshare', '--mount', 'sh', '-c', hideLoopDevices, 'sh', ...runner];
 const leavingMount = `import { execSync } from 'node:child_process';
   it('leaves a mount', () => void execSync('mkdir left && mount -t tmpfs none left'));`;
+// Its environment is empty, as for Muster's helpers. It exits when the checkout is removed.
+const leavingProcess = `import { spawn } from 'node:child_process';
+  const wait = ['-c', 'while [ -e scripts ]; do sleep 1; done'];
+  it('leaves a process', () => spawn('/bin/sh', wait, { env: {}, detached: true, stdio: 'ignore' }).unref());`;
+const commitAll = 'git add . && git -c user.name=a -c user.email=a@example.com commit -qm a';
 const passing = "it('passes', () => {});";
 const failingSecondTime = `import { appendFileSync, readFileSync } from 'node:fs';
   it('fails the second time', () => {
@@ -112,12 +117,44 @@ describe('npm test and npm start, in a checkout with tiny tests and without Git'
     assert.equal((await run(...runner, '--failed', '--list')).stdout, 'slow/b.test.ts\n');
   });
 
+  it('fails a long test that leaves a process, even one with an empty environment', async () => {
+    await write('test/slow/a.test.ts', leavingProcess);
+    const { code, stdout } = await run(...isolatedRunner, 'slow/a.test.ts');
+    assert.match(stdout, /this run has left behind:\n(?:.*\n)*process \d+: \/bin\/sh -c while/);
+    assert.equal(code, 1);
+  });
+
+  it('allows a release only between the pass of a long test and the next change of code', async () => {
+    const check = () => run(process.execPath, 'scripts/check-release.ts');
+    await write('test/slow/a.test.ts', passing);
+    await rm(path.join(checkout, 'packaging')); // a link to the real directory
+    await write('packaging/previous-release', '');
+    await write('.gitignore', 'build\n');
+    const release = `git init -q && ${commitAll} && git rev-parse HEAD >packaging/previous-release`;
+    assert.equal((await run('sh', '-c', `${release} && ${commitAll}`)).code, 0);
+    const untested = await check();
+    assert.match(untested.stdout, /^slow\/a.test.ts: no pass[^]*not counting 1 without a recorded duration/);
+    assert.equal(untested.code, 1);
+
+    const unset = listVariations(process.env).flatMap((variable) => ['-u', variable]);
+    assert.equal((await run(...unset, ...isolatedRunner, 'slow/a.test.ts')).code, 0);
+    const passed = await check();
+    assert.match(passed.stdout, /may be released/);
+    assert.equal(passed.code, 0);
+
+    await write('scripts/new-code', '');
+    assert.equal((await check()).code, 2);
+    assert.equal((await run('sh', '-c', commitAll)).code, 0);
+    const changed = await check();
+    assert.match(changed.stdout, /^slow\/a.test.ts: changed since its pass at \w+: scripts\/new-code/);
+    assert.equal(changed.code, 1);
+  });
+
   it('names the commit only in a pass of the whole run, and withdraws the pass after a failure', async () => {
     await write('test/slow/a.test.ts', failingSecondTime);
     await write('test/slow/b.test.ts', passing);
     await write('.gitignore', 'attempts\nbuild\n');
-    const commit = 'git init -q && git add . && git -c user.name=a -c user.email=a@example.com commit -qm a';
-    assert.equal((await run('sh', '-c', commit)).code, 0);
+    assert.equal((await run('sh', '-c', `git init -q && ${commitAll}`)).code, 0);
     async function passAfter(name: string, ...variables: string[]) {
       const unset = listVariations(process.env).flatMap((variable) => ['-u', variable]);
       await run(...unset, ...variables, ...isolatedRunner, name);
