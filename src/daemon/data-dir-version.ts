@@ -33,6 +33,7 @@ const migrations: readonly Migration[] = [
   // Every level from 6 on has a version, because earlier releases and `packaging/check-downgrade` refuse a downgrade by it.
   { level: 6 },
   { level: 7 },
+  { level: 8 },
 ];
 
 /** Returns the version of the data directory. Throws if this release does not support it. */

@@ -10,7 +10,7 @@ export interface FeatureLevels {
 }
 
 /** The levels of this release. `features.ts` and `apiserver/admission/feature-level.ts` list what each level above `baseLevel` added. */
-export const ownFeatureLevels: FeatureLevels = { newest: 7, oldest: 1 };
+export const ownFeatureLevels: FeatureLevels = { newest: 8, oldest: 1 };
 
 /**
  * The lowest level at which this release writes. Its leader raises a cluster to it at once, which blocks the members of

@@ -13,26 +13,7 @@ import { readCrds } from '../../../src/manifests/sync-definitions.ts';
 import { previousCommit } from '../../support/bare-hosts/previous-release.ts';
 
 /** New fields that may be written while the level is held, each with the reason why the previous release may ignore it. */
-const harmless: Readonly<Record<string, string>> = {
-  'ClusterLink.status.observedGeneration': 'only a report, which nothing acts on',
-  'Identity.status.observedGeneration': 'only a report, which nothing acts on',
-  'ImageRemote.status.observedGeneration': 'only a report, which nothing acts on',
-  'BackupSchedule.status.tampering': 'only a report, which nothing acts on',
-  'BackupSchedule.status.versionList.digest': 'without it, the list is found by its version ID alone',
-  'GitRepository.status.overruled': 'only a report, which nothing acts on',
-  'Member.status.manifestSources': 'without it, no command is refused',
-  'Instance.status.standby.copy.seenAt': 'only a report, which counts from level 7 on',
-  'BackupSchedule.status.destination': 'only a report; without it, a directory counts as local',
-  'MaintenanceReview.status.instances.*.backup': 'only a report, which nothing acts on',
-  'GitRepository.status.held.effects': 'it only repeats status.held.plan',
-  'BackupSchedule.status.running.items': 'only a report, which nothing acts on',
-  'BackupRestore.status.byteProgress': 'it only repeats a message',
-  'BackupSchedule.status.running.byteProgress': 'it only repeats a message',
-  'Image.status.members.*.byteProgress': 'it only repeats a message',
-  'GitRepository.status.contested': 'only a report, which nothing acts on',
-  'GitRepository.status.unhealthy': 'only a report, which nothing acts on',
-  'GitRepository.status.leftOverReasons': 'it only explains status.leftOver',
-};
+const harmless: Readonly<Record<string, string>> = {};
 
 /** Such as `Instance.spec.devices.*.type=nic`. */
 function listFields(definitions: readonly unknown[]): readonly string[] {
