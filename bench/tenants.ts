@@ -55,7 +55,16 @@ await prepareLoads(scene);
 for (const { namespace } of [busy, quiet]) {
   const place = path.join(cluster.directory, `backups-${namespace}`);
   await mkdir(place);
-  await runMuster(cluster, ['backup', 'create', namespace, place, '--namespaces', namespace]);
+  await runMuster(cluster, [
+    'backup',
+    'create',
+    namespace,
+    place,
+    '--namespaces',
+    namespace,
+    '--encryption',
+    'none',
+  ]);
   await backUp(cluster, namespace);
 }
 

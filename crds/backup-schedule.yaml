@@ -80,6 +80,9 @@ spec:
                 - rule: "!self.to.startsWith('/') || !has(self.lockDays)"
                   fieldPath: .lockDays
                   message: only an S3 bucket can lock backups
+                - rule: '!has(self.encryption) || !has(self.keySecretName)'
+                  fieldPath: .encryption
+                  message: a schedule with spec.keySecretName is encrypted; remove one of the two fields
               properties:
                 to:
                   description: >-
@@ -114,11 +117,18 @@ spec:
                 keySecretName:
                   description: >-
                     A Secret in muster-system whose key "key" is an age identity, AGE-SECRET-KEY-1..., with which backups are
-                    encrypted. Keep a copy outside the cluster: backups cannot be restored without it. Default: no encryption.
+                    encrypted. Keep a copy outside the cluster: backups cannot be restored without it. Required unless
+                    spec.encryption is None.
                   type: string
                   x-muster-ref: { kind: Secret, namespace: muster-system, deletion: warn }
                   minLength: 1
                   maxLength: 253
+                encryption:
+                  description: >-
+                    None writes backups without a key, so that anyone who can read the destination gets every Secret and the CA
+                    key. Default: backups are encrypted, and spec.keySecretName is required.
+                  type: string
+                  enum: [None]
                 schedule:
                   description: >-
                     The schedule in UTC: five cron fields, or @hourly, @daily, @weekly, @monthly; separate several with ", ".
@@ -285,6 +295,12 @@ spec:
                     is Full until spec.format changes it.
                   type: string
                   enum: [Incremental, Full]
+                unencryptedUntil:
+                  description: >-
+                    When the schedule got its key. The cluster restores an unencrypted backup only if it is older, because anyone who can
+                    write to the destination could forge one. Absent once the last of them has expired.
+                  type: string
+                  format: date-time
                 nextRunAt:
                   description: When the next run is due, if that is within a year.
                   type: string

@@ -1150,6 +1150,13 @@ spec:
                       description: What the end of the hold waits for.
                       type: string
                       x-muster-ref: none
+                    blockers:
+                      description: What an administrator must do before the hold can end.
+                      type: array
+                      items:
+                        description: A problem, and the command that solves it.
+                        type: string
+                        x-muster-ref: none
                     waiting:
                       description: The fixes and features that need the new level.
                       type: array

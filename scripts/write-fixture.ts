@@ -9,7 +9,7 @@ import { root } from './root.ts';
 
 /** Each writes its files into `out`, while the instance is stopped and has no BusyBox. */
 const formats: Readonly<Record<string, string>> = {
-  backup: 'muster backup backup.tar; gzip -9n <backup.tar >out/backup.tar.gz',
+  backup: 'kubectl get --raw /muster/v1/backup >backup.tar; gzip -9n <backup.tar >out/backup.tar.gz',
   export: 'muster snapshot web first; muster export web out/export.tar',
   'cluster-backup': `
     mkdir backups

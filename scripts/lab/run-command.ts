@@ -13,13 +13,19 @@ const closeGraceMs = 2_000;
 export function tryCommand(
   command: string,
   args: readonly string[],
-  options: { readonly input?: string; readonly timeoutMs?: number; readonly env?: NodeJS.ProcessEnv } = {},
+  options: {
+    readonly input?: string;
+    readonly timeoutMs?: number;
+    readonly env?: NodeJS.ProcessEnv;
+    readonly cwd?: string;
+  } = {},
 ): Promise<CommandResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
       stdio: ['pipe', 'pipe', 'pipe'],
       timeout: options.timeoutMs ?? 60_000,
       killSignal: 'SIGKILL',
+      cwd: options.cwd,
       ...(options.env === undefined ? {} : { env: options.env }),
     });
     const stdout: Buffer[] = [];

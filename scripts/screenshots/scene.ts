@@ -77,7 +77,14 @@ export async function setScene(env: NodeJS.ProcessEnv, directory: string): Promi
   const selector = { matchLabels: { backup: 'yes' } };
   await kubectl(['label', 'instance', 'db', 'cache', 'backup=yes']);
   await apply([
-    build('BackupSchedule', 'nightly', { to, member: 'n1', schedule: '0 3 * * *', selector, run: '1' }),
+    build('BackupSchedule', 'nightly', {
+      to,
+      member: 'n1',
+      encryption: 'None',
+      schedule: '0 3 * * *',
+      selector,
+      run: '1',
+    }),
   ]);
   const inTeam = { name: 'limits', namespace: 'team' };
   await kubectl(['create', 'namespace', 'team']);

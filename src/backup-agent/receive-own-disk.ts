@@ -88,6 +88,7 @@ export function createRestoreSubresources(deps: ReceivingDeps): readonly Streame
       const path = `${resourcePath(backupRestores, metadata)}/files`;
       return openRelayedStore(await requireMemberEndpoint(deps, relay, signal), path, { backup, schedule });
     });
+    if (order.isEncrypted === false) return new BackupDirectory(store, backup);
     const key = await readScheduleKey(destinations, await getSchedule(schedule, signal), signal);
     return new BackupDirectory(store, backup, key);
   }

@@ -11,8 +11,17 @@ const idPattern = /^[a-z][a-z\d-]*-\d{8}-\d{6}-[\da-f]{6}$/;
 
 /** The random suffix is needed because two clusters may write to one destination, with the same name and in the same second. */
 export function nameBackup(schedule: string, nowMs: number): string {
-  const stamp = formatTimestamp(nowMs).replaceAll(/[-:Z]/g, '').replace('T', '-');
-  return `${schedule}-${stamp}-${randomBytes(3).toString('hex')}`;
+  return `${schedule}-${formatStamp(nowMs)}-${randomBytes(3).toString('hex')}`;
+}
+
+function formatStamp(timeMs: number): string {
+  return formatTimestamp(timeMs).replaceAll(/[-:Z]/g, '').replace('T', '-');
+}
+
+/** Goes by the ID, which the user has chosen. The time in a backup's summary could be forged. */
+export function isStartedBy(id: string, timeMs: number): boolean {
+  const stamp = /\d{8}-\d{6}(?=-[\da-f]{6}$)/.exec(id)?.[0];
+  return stamp !== undefined && stamp <= formatStamp(timeMs);
 }
 
 export function scheduleOfBackup(id: string): string {

@@ -7,6 +7,7 @@ import { refuseIfIsolated } from '../base/isolation.ts';
 import type { ClusterReader } from '../runtime/cluster-api.ts';
 import { BackupDirectory } from './backup-directory.ts';
 import { isBucket, type BackupStore, type BucketAccess } from './backup-store.ts';
+import { isStartedBy } from './catalog.ts';
 import { parseKey, type BackupKey } from './encryption.ts';
 import { findLockedBackup } from './lock/locked-backups.ts';
 import {
@@ -31,6 +32,8 @@ export interface DestinationDeps {
 export interface BackupDestination {
   readonly backupStore: BackupStore;
   readonly key: BackupKey | undefined;
+  /** When the schedule got its key, if it may have earlier backups. */
+  readonly unencryptedUntil?: string | undefined;
   /** The schedule's newest list. The cluster has its digest, so a false list cannot replace it. */
   readonly versionList?: OwnVersionList | undefined;
 }
@@ -54,7 +57,8 @@ export async function openBackupDestination(
   };
   const backupStore = await openBackupStore(to, readAccess, resolved);
   const versionList = status?.versionList?.to === to ? status.versionList : undefined;
-  return { backupStore, key: await readScheduleKey(deps, schedule, signal), versionList };
+  const key = await readScheduleKey(deps, schedule, signal);
+  return { backupStore, key, unencryptedUntil: status?.unencryptedUntil, versionList };
 }
 
 export async function readScheduleKey(
@@ -73,12 +77,15 @@ export async function openBackupAtDestination(
   id: string,
   signal: AbortSignal,
 ): Promise<OpenedBackup> {
-  const { key } = destination;
-  const directory = new BackupDirectory(await chooseStore(destination, id, signal), id, key);
-  const label = await directory.readLabel(signal);
+  const { unencryptedUntil } = destination;
+  const backupStore = await chooseStore(destination, id, signal);
+  const label = await new BackupDirectory(backupStore, id).readLabel(signal);
   if (label === undefined || label.state === 'Unfinished') throw new Error(`backup ${id} not found`);
+  const mayLackKey = unencryptedUntil !== undefined && isStartedBy(id, Date.parse(unencryptedUntil));
+  const key = mayLackKey && !label.isEncrypted ? undefined : destination.key;
   if (label.isEncrypted !== (key !== undefined))
     throw new Error(`backup ${id} was not written with the schedule's current key`);
+  const directory = new BackupDirectory(backupStore, id, key);
   return { label, index: await directory.readIndex(signal), directory };
 }
 

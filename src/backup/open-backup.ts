@@ -1,9 +1,12 @@
+import { readFile } from 'node:fs/promises';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { readTextFile } from '../documents/read-text.ts';
 import { BackupDirectory } from './backup-directory.ts';
 import { listMissingBackupItems, type BackupIndex, type BackupHeader } from './backup-index.ts';
 import type { BackupStore } from './backup-store.ts';
 import { chooseBackup, listBackups, splitBackupDirectory } from './catalog.ts';
-import { parseKeys } from './encryption.ts';
+import { parseKeys, type BackupKey } from './encryption.ts';
 import {
   findLockedBackup,
   listBackupsIncludingLocked,
@@ -28,6 +31,8 @@ export interface OpenedBackup {
   readonly directory: BackupDirectory;
 }
 
+const ageHeader = Buffer.from('age-encryption.org/');
+
 /** Opens a backup for a command-line user, without a cluster. Reports which backup it chose, and what that lacks. */
 export async function openBackup(
   given: string,
@@ -42,16 +47,11 @@ export async function openBackup(
   if ((chosen ?? id) !== id) throw new Error(`${given} and --id name different backups; pass only one`);
   const destination = await openBackupStore(place, () => readBucketAccess(environment));
   const { backupStore, label } = await locateBackup(destination, { id, listDigest }, signal, report);
-  if (label.isEncrypted && keyFile === undefined)
-    throw new Error(`${label.id} is encrypted: pass --key-file`);
-  // An attacker who can write to the destination could otherwise substitute an unencrypted backup.
-  if (!label.isEncrypted && keyFile !== undefined)
-    throw new Error(`${label.id} is not encrypted; to use it anyway, omit --key-file`);
-  const keys = keyFile === undefined ? [undefined] : await parseKeys(await readTextFile(keyFile), keyFile);
-  const { directory, index } = await readWithAny(
-    keys.map((key) => new BackupDirectory(backupStore, label.id, key)),
-    signal,
-  );
+  const keys = await readKeys(label.id, label.isEncrypted, keyFile);
+  const { directory, index } = await readWithAny(keys, async (key) => {
+    const one = new BackupDirectory(backupStore, label.id, key);
+    return { directory: one, index: await one.readIndex(signal) };
+  });
   report(`backup ${label.id} of ${label.startedAt} is ${label.state.toLowerCase()}`);
   if (backupStore !== destination) {
     const lock =
@@ -63,6 +63,27 @@ export async function openBackup(
   if (label.isSelective) report(`it has only the disks that schedule ${label.schedule} selects`);
   for (const line of listMissingBackupItems(index)) report(`it lacks ${line}`);
   return { label, index, directory };
+}
+
+/** Returns the archive in a file of `muster backup store`. */
+export async function readStoreFile(file: string, keyFile: string | undefined): Promise<Buffer> {
+  const content = await readFile(file);
+  const keys = await readKeys(file, content.subarray(0, ageHeader.length).equals(ageHeader), keyFile);
+  return readWithAny(keys, async (key) =>
+    key === undefined ? content : buffer(await key.decrypt(Readable.from([content]))),
+  );
+}
+
+async function readKeys(
+  backup: string,
+  isEncrypted: boolean,
+  keyFile: string | undefined,
+): Promise<readonly (BackupKey | undefined)[]> {
+  if (isEncrypted && keyFile === undefined) throw new Error(`${backup} is encrypted: pass --key-file`);
+  // An attacker who can write to the destination could otherwise substitute an unencrypted backup.
+  if (!isEncrypted && keyFile !== undefined)
+    throw new Error(`${backup} is not encrypted; to use it anyway, omit --key-file`);
+  return keyFile === undefined ? [undefined] : parseKeys(await readTextFile(keyFile), keyFile);
 }
 
 async function locateBackup(
@@ -104,14 +125,14 @@ function chooseNewest(listing: BackupListing): BackupHeader {
 }
 
 /** Tries each key, because a key file may have several after a key change. */
-async function readWithAny(
-  directories: readonly BackupDirectory[],
-  signal: AbortSignal,
-): Promise<Omit<OpenedBackup, 'label'>> {
+async function readWithAny<T>(
+  keys: readonly (BackupKey | undefined)[],
+  read: (key: BackupKey | undefined) => Promise<T>,
+): Promise<T> {
   let failure: unknown;
-  for (const directory of directories) {
+  for (const key of keys) {
     try {
-      return { directory, index: await directory.readIndex(signal) };
+      return await read(key);
     } catch (error) {
       failure = error;
     }

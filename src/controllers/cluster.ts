@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+import { listUpgradeBlockers } from '../api/cluster/upgrade-blockers.ts';
 import type { Cluster } from '../api/generated/cluster.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
@@ -46,7 +48,7 @@ export function createClusterController(
     Pick<DatabaseControl, 'departures'> & { readonly authority: CaRotationControl },
   tools: ControllerTools,
 ): Controller {
-  const { clusters, members, networks } = informers;
+  const { backupSchedules, clusters, members, networks } = informers;
   const deps: ClusterDeps = {
     clusterId,
     leaderLevel,
@@ -61,6 +63,7 @@ export function createClusterController(
     memberNames: () => authority.memberNames(),
     advanceRotation: (from, move, signal) => authority.advanceRotation(from, move, signal),
     listMembers: () => members.list(),
+    listUpgradeBlockers: () => listUpgradeBlockers({ backupSchedules: backupSchedules.list() }),
     listNetworks: () => networks.list(),
     memberCount: () => members.list().length,
     nodes: () =>
@@ -68,6 +71,8 @@ export function createClusterController(
   };
   // The database emits no events, so it is polled. Most polls find no change.
   const isOutdated = ({ spec, status }: Cluster): boolean => {
+    const blockers = status?.upgradeHold && deps.listUpgradeBlockers();
+    if (blockers && !isDeepStrictEqual(blockers, status?.upgradeHold?.blockers ?? [])) return true;
     // The end of a hold may be waiting for a heartbeat.
     if (status?.upgradeHold !== undefined && spec?.upgradeHold?.finish?.level === status.upgradeHold.level)
       return true;

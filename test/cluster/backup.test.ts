@@ -33,7 +33,7 @@ describe('cluster: backup and restore', function () {
 
   it('takes a backup through any member, in one file with a manifest', async () => {
     await cluster().kubectl(['create', 'configmap', 'kept', '--from-literal=a=b']);
-    const { code, stdout, stderr } = await muster(3, ['backup', file()]);
+    const { code, stdout, stderr } = await muster(3, ['backup', file(), '--encryption', 'none']);
     assert.equal(code, 0, stderr);
     assert.match(stdout, /wrote .*cluster\.tar: cluster .* at revision \d+ \(\d+ entries\)/);
     const listed = await tryCommand('tar', ['tf', file()], { timeoutMs: 10_000 });

@@ -27,7 +27,7 @@ describe('cluster: a member that restarts or dies', function () {
   it('asks at a terminal before "muster backup WORD" writes the keys to a file', async () => {
     const { directory, kubectlEnv: env } = cluster();
     const type = (words: string, input: string) => {
-      const command = `cd ${directory} && ${musterProgram().join(' ')} backup ${words}`;
+      const command = `cd ${directory} && ${musterProgram().join(' ')} backup ${words} --key-file store.key`;
       return tryCommand('script', ['-qec', command, '/dev/null'], { env, input });
     };
     assert.match((await type('lsit', 'no\n')).stdout, /no backup was written/);

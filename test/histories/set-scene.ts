@@ -15,7 +15,7 @@ export async function setScene(
   for (const name of ['backups', 'granted']) mkdirSync(path.join(directory, name), { recursive: true });
   await run.apply([...own, ...buildScene(new URL('/', gitUrl).href)]);
   await run.muster(
-    `backup create nightly ${path.join(directory, 'backups')} --member n1 --keep 100 --backup-format ${format}`,
+    `backup create nightly ${path.join(directory, 'backups')} --member n1 --keep 100 --backup-format ${format} --encryption none`,
   );
   for (const { text, outcome, output } of run.recording.commands)
     assert.equal(outcome, 'succeeded', `${text}: ${output}`);

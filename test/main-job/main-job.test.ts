@@ -39,12 +39,12 @@ describe('the main job: three real members with the default settings', function 
 
   it('backs up a container, and restores it after its deletion', async () => {
     await mkdir(path.join(cluster().directory, 'backups'));
-    await muster('backup create nightly ~/backups --member n1');
+    await muster('backup create nightly ~/backups --member n1 --key-file ~/backup.key');
     await muster('backup run nightly');
     // The copy in the trash must not be what comes back.
     await inside('db', 'rm /data');
     await muster('delete db --force');
-    await muster('backup restore ~/backups --instance db');
+    await muster('backup restore ~/backups --key-file ~/backup.key --instance db');
     await waitUntilReady(cluster(), ['db']);
     assert.equal(await inside('db', 'md5sum /data'), checksum);
   });

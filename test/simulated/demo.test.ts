@@ -128,8 +128,13 @@ describe('simulated: the demo', function () {
         agent: 'fence_dummy',
         options: { status_file: at('named/plug') },
       }),
-      build('BackupSchedule', 'bucket', { to: `${url}/backups`, credentialsSecretName: 'keys', run: '1' }),
-      build('BackupSchedule', 'directory', { to: at('named'), member: 'n1', run: '1' }),
+      build('BackupSchedule', 'bucket', {
+        to: `${url}/backups`,
+        credentialsSecretName: 'keys',
+        encryption: 'None',
+        run: '1',
+      }),
+      build('BackupSchedule', 'directory', { to: at('named'), member: 'n1', encryption: 'None', run: '1' }),
       build('ClusterLink', 'paris', { type: 'public', addresses: [address], fingerprint: 'a'.repeat(64) }),
       build('GitRepository', 'shop', { url: `${url}/shop.git`, serviceAccountName: 'default' }),
     ];

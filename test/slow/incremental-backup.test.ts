@@ -92,7 +92,7 @@ describe('cluster: incremental backups', function () {
     const { pid } = await cluster().pidOf(cluster().lab.member(1));
     execFileSync('nsenter', ['--target', `${pid}`, '--mount', 'mount', '--bind', own, seen]);
     await muster('launch', 'busybox', 'other');
-    await muster('backup', 'create', 'db', seen, '--member', 'n1', '-l', 'tier=db');
+    await muster('backup', 'create', 'db', seen, '--member', 'n1', '-l', 'tier=db', '--encryption', 'none');
     await cluster().kubectl(['label', 'instance', 'web', 'tier=db']);
     assert.match(await muster('backup', 'run', 'db'), /is complete: the store and 2 disks and images/);
     assert.equal(hasRelayed(), true);
@@ -115,7 +115,7 @@ describe('cluster: incremental backups', function () {
       'backup/db',
       '--type=merge',
       '-p',
-      '{"spec":{"keySecretName":"backup-nightly"}}',
+      '{"spec":{"keySecretName":"backup-nightly","encryption":null}}',
     ]);
     await muster('backup', 'delete', 'nightly');
     const { metadata } = await cluster().get(secrets, 'backup-nightly', { namespace: 'muster-system' });

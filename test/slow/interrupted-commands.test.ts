@@ -62,7 +62,7 @@ describe('cluster: a restore and a removal whose client is killed, and then the 
     await muster('launch', 'busybox', 'db', '--target', 'n3');
     await muster('exec', 'db', '--', 'sh', '-c', 'echo kept >/kept');
     await mkdir(place());
-    await muster('backup', 'create', 'nightly', place(), '--member', 'n1');
+    await muster('backup', 'create', 'nightly', place(), '--member', 'n1', '--encryption', 'none');
     await muster('backup', 'run', 'nightly');
     assert.equal((await cluster().get(clusters, 'cluster')).status?.featureLevel, 5);
     delete environment['MUSTER_ARTIFICIAL_FEATURE_LEVEL'];

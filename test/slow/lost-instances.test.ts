@@ -67,7 +67,7 @@ describe('cluster: instances whose objects are lost', function () {
   it("runs instances that are missing from one member's database replica", async () => {
     await applyImage(cluster());
     await place('early');
-    await muster(1, 'backup', file());
+    await muster(1, 'backup', file(), '--encryption', 'none');
     await eventually('n3 votes', 60_000, async () => {
       const { status } = await cluster().get(members, 'n3');
       assert.equal(status?.databaseRole, 'voter');

@@ -161,7 +161,10 @@ describe('slow: pre-shared keys', function () {
 
   it('admits one new host with the same key after a restore, and keeps the link', async () => {
     const file = path.join(hosts.root, 'store.tar');
-    await takeBackup(file, { kubeconfig: describeDataDir(hosts.dataDir('a')).adminKubeconfig });
+    await takeBackup(file, {
+      kubeconfig: describeDataDir(hosts.dataDir('a')).adminKubeconfig,
+      encryption: 'none',
+    });
     await hosts.stop('a');
     await rm(hosts.dataDir('a'), { recursive: true });
     const own = ['--data-dir', hosts.dataDir('a'), '--name', 'a', '--address', addresses.a];

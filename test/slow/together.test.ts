@@ -34,7 +34,7 @@ describe('slow: features together', function () {
 
   before(async () => {
     await mkdir(`${cluster().directory}/backups`);
-    await muster('backup create all ~/backups --member n1');
+    await muster('backup create all ~/backups --member n1 --encryption none');
   });
   afterEach(() => kubectl('delete instancesets,instances,storagevolumes --all --cascade=foreground'));
 

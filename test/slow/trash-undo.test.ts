@@ -223,7 +223,7 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
     await sim.create(instances, 'till', spec);
     await sim.patch(instances, 'till', { metadata: { labels: { app: 'till' } } });
     await write('till', 'orders');
-    await muster(`backup create till ${place} --member n1 --selector app=till`);
+    await muster(`backup create till ${place} --member n1 --selector app=till --encryption none`);
     await muster('backup run till');
     await muster('rename till shop');
     await sim.create(instances, 'till', spec);

@@ -69,7 +69,7 @@ describe('slow: the trash with full pools, failed restores and a renamed member'
     // The copies share their data until a backup stores each of them.
     const fill = 'head -c 4000000 /dev/urandom >a; sync; for n in 1 2 3; do cp --reflink=always a $n; done';
     await shell('tight', `set -e; for d in / /data; do cd $d; ${fill}; done`);
-    await muster(`backup create tight ${place} --member n1 --selector app=tight`);
+    await muster(`backup create tight ${place} --member n1 --selector app=tight --encryption none`);
     await muster('backup run tight');
     const words = ['backup', 'restore', place, '--instance', 'tight', '--as', 'over'];
     const { code, stderr } = await tryMuster(cluster(), words);

@@ -349,6 +349,7 @@ describe('the web page: instances', function () {
         'n1',
         '--selector',
         'backup=yes',
+        '--encryption=none',
       ]);
       await runMuster(cluster(), ['backup', 'run', 'nightly']);
       const untilRestored = async (): Promise<void> => {

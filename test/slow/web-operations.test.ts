@@ -65,7 +65,7 @@ describe('the web page: daily operations', function () {
       '-n',
       'team',
     ]);
-    await muster(`backup create nightly ${place} --member n1`);
+    await muster(`backup create nightly ${place} --member n1 --encryption none`);
   });
 
   for (const [who, namespace] of [

@@ -146,7 +146,12 @@ describe('cli: an instance with its volumes, on simulated hosts', function () {
     await sim.patch(clusters, 'cluster', { spec: { healingThresholdSeconds: 600 } });
     await sim.patch(instances, 'db', { spec: { standby: { everySeconds: 600 } } });
     await sim.create(instances, 'cache', { image: 'busybox', healing: 'recreate' });
-    await sim.create(backupSchedules, 'yearly', { to: sim.daemons.root, member: 'n1', schedule: '@yearly' });
+    await sim.create(backupSchedules, 'yearly', {
+      to: sim.daemons.root,
+      member: 'n1',
+      schedule: '@yearly',
+      encryption: 'None',
+    });
     for (const name of ['db', 'cache'])
       await sim.until(instances, name, ({ status }) => isTrue(status, 'Healable'));
     const patch = (what: string, spec: object) => `patch ${what} --type=merge -p ${JSON.stringify({ spec })}`;

@@ -112,7 +112,7 @@ describe('smoke: a policy holds on every way in', function () {
       'create busybox gone',
       'delete gone',
       'export web ~/web.tar',
-      'backup create nightly ~/backups --member n1 --backup-format full',
+      'backup create nightly ~/backups --member n1 --backup-format full --encryption none',
       'backup run nightly',
     ])
       await muster(line);

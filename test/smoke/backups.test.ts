@@ -123,7 +123,7 @@ describe('smoke: a drill of an instance with a dependency', function () {
     );
     await waitUntilReady(cluster(), ['app']);
     await mkdir(`${cluster().directory}/backups`);
-    await muster('backup create nightly ~/backups --drill @yearly --backup-format full');
+    await muster('backup create nightly ~/backups --drill @yearly --backup-format full --encryption none');
     await muster('backup run nightly');
     assert.match(await muster('backup drill nightly'), /^default\/app passed .*it started after db$/m);
     assert.equal(await inside('app', 'ls /srv'), '');

@@ -5,13 +5,14 @@ import path from 'node:path';
 import { runCommand } from '../../scripts/lab/run-command.ts';
 import { usePrompt } from '../support/clients/prompt.ts';
 import { clusterTimeoutMs } from '../support/cluster.ts';
+import { waitUntilReady } from '../support/workloads/instances.ts';
 import { useStreamedBackups } from '../support/workloads/use-streamed-backups.ts';
 
 // `test/slow/killed-streams.test.ts` kills members during the streams.
 describe('smoke: members save and restore their own disks', function () {
   this.timeout(clusterTimeoutMs);
   this.bail(true); // each case continues from the previous one
-  const { cluster, second, checkOverwrite } = useStreamedBackups('stream');
+  const { cluster, second, restore, waitFor, checkOverwrite } = useStreamedBackups('stream');
   const { muster, inside } = usePrompt(cluster);
 
   it('restores to a member that does not see the directory, without an Image', async () => {
@@ -19,7 +20,7 @@ describe('smoke: members save and restore their own disks', function () {
     for (const directory of [own, seen]) mkdirSync(directory);
     const { pid } = await cluster().pidOf(cluster().lab.member(1));
     execFileSync('nsenter', ['--target', `${pid}`, '--mount', 'mount', '--bind', own, seen]);
-    await muster(`backup create local ${seen} --member n1`);
+    await muster(`backup create local ${seen} --member n1 --encryption none`);
     await muster('backup run local');
     await cluster().kubectl(['create', 'quota', 'none', '--hard=count/images.muster.dev=1']);
     assert.doesNotMatch(
@@ -30,6 +31,14 @@ describe('smoke: members save and restore their own disks', function () {
     assert.match(readFileSync(second().logFile, 'utf8'), /another member relays a backup to this one/);
     await muster('delete --force three');
     await cluster().kubectl(['delete', 'quota', 'none']);
+  });
+
+  it('restores a backup from before the schedule got its key', async () => {
+    await muster('backup set local --key-file ~/local.key');
+    await waitFor(await restore('local', { to: { name: 'earlier', member: 'n2' } }), 'Complete');
+    await waitUntilReady(cluster(), ['earlier']);
+    assert.equal(await inside('earlier', 'md5sum -c /sum'), '/large: OK');
+    await muster('delete --force earlier');
   });
 
   it("takes the disk from the client if the destination's backup differs from the client's", async () => {

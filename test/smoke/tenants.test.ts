@@ -51,7 +51,16 @@ describe('smoke: two tenants on one member', function () {
   it("restores one tenant's volume while another tenant has queued more restores than there are workers", async () => {
     const place = path.join(cluster().directory, 'backups');
     await mkdir(place);
-    await runMuster(cluster(), ['backup', 'create', 'nightly', place, '--backup-format', 'full']);
+    await runMuster(cluster(), [
+      'backup',
+      'create',
+      'nightly',
+      place,
+      '--backup-format',
+      'full',
+      '--encryption',
+      'none',
+    ]);
     await runMuster(cluster(), ['backup', 'run', 'nightly']);
     for (const { namespace } of [red, blue])
       await eventually('a restore point', 30_000, async () =>

@@ -88,14 +88,14 @@ describe('smoke: a rollout on the web page', function () {
       await visit.see(visit.find('main'), 'This schedule never runs by itself');
       await visit.fill('Lock for (days)', '30');
       await visit.see(visit.find('main'), 'for 30 to 38 days; a lock cannot be shortened');
-      await visit.see(visit.find('main'), /not encrypted.*While they are locked/);
+      await visit.see(visit.find('main'), 'a schedule needs an encryption key');
       await visit.press('Generate an encryption key');
       const key = await visit
         .find('dialog')
         .getByText(/^AGE-SECRET-KEY-/)
         .innerText();
       await visit.press('I have a copy; use this key');
-      await visit.page.getByText('not encrypted').waitFor({ state: 'detached' });
+      await visit.page.getByText('needs an encryption key').waitFor({ state: 'detached' });
       const { data } = await cluster().get(secrets, 'offsite-key', { namespace: 'muster-system' });
       assert.equal((await parseKey(atob(data?.['key'] ?? ''), 'the Secret')).identity, key);
       await visit.fill('Lock for (days)', '');

@@ -45,6 +45,7 @@ const layout: Layout = {
       undefined,
       'A Secret in muster-system with an age key. Keep a copy outside the cluster.',
     ),
+    spec('encryption', 'Encryption', undefined, 'Choose None to write backups without a key.'),
     spec('lockDays', 'Lock for (days)', undefined, 'Needs a bucket with Object Lock. At most 365.'),
   ],
   'What to back up': [spec('namespaces', 'Only these namespaces'), spec('selector', 'Only these labels')],
@@ -73,8 +74,11 @@ export function ScheduleForm(form: FormProps) {
     Protection: asText(read('keySecretName')) === '' && (
       <>
         <Notice tone="warn">
-          These backups are not encrypted, and contain every Secret and the CA key.
-          {typeof lockDays === 'number' &&
+          {read('encryption') === 'None'
+            ? 'These backups are not encrypted, and contain every Secret and the CA key.'
+            : 'Backups contain every Secret and the CA key, so a schedule needs an encryption key.'}
+          {read('encryption') === 'None' &&
+            typeof lockDays === 'number' &&
             ' While they are locked, they cannot be deleted, even if the bucket is exposed.'}
         </Notice>
         <NewSecretButton {...form} field="keySecretName" />

@@ -85,5 +85,6 @@ async function store(
   stringData: Readonly<Record<string, string>>,
 ): Promise<void> {
   await create(secrets, { metadata: { name, namespace: systemNamespace }, stringData });
-  onEdit(withValue(edited, ['spec', field], name));
+  const named = withValue(edited, ['spec', field], name);
+  onEdit(field === 'keySecretName' ? withValue(named, ['spec', 'encryption'], undefined) : named);
 }

@@ -36,6 +36,15 @@ export function describeAwaitedBackup(backup: string): { readonly reason: string
   return { reason: awaitsBackupReason, message };
 }
 
+/** True only for a schedule that an earlier release has stored. It runs, without a key. */
+export function lacksEncryptionChoice({ spec }: Pick<BackupSchedule, 'spec'>): boolean {
+  return spec.keySecretName === undefined && spec.encryption === undefined;
+}
+
+export function describeEncryptionChoice(schedule: string): string {
+  return `muster backup set ${schedule} --key-file FILE, or with --encryption none`;
+}
+
 /** Whether a backup is overdue by the reader's clock. The member that would report the delay may be the one that has failed. */
 export function isOverdue({ status }: BackupSchedule, nowMs: number): boolean {
   return Date.parse(status?.overdueAt ?? '') < nowMs;

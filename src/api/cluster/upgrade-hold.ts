@@ -15,6 +15,8 @@ export interface UpgradeHold {
   /** The members that have not reported that level. */
   readonly outdated: readonly string[];
   readonly offline: readonly string[];
+  /** See `listUpgradeBlockers`. */
+  readonly blockers: readonly string[];
   /** The spec asks for the end of the hold. */
   readonly isFinishing: boolean;
   /** When the period ends. Undefined while a member is outdated, or if the period is unlimited. */
@@ -32,6 +34,7 @@ export function evaluateUpgradeHold(
   { spec, status }: Cluster,
   members: readonly Member[],
   level: number,
+  blockers: readonly string[] = status?.upgradeHold?.blockers ?? [],
 ): UpgradeHold {
   const joined = listJoinedMembers(members);
   const outdated = joined
@@ -50,13 +53,16 @@ export function evaluateUpgradeHold(
     level,
     outdated,
     offline,
+    blockers,
     isFinishing,
     untilMs: hasEnd ? sinceMs + hours * 3_600_000 : undefined,
   };
   return { ...hold, message: `the feature level is held at ${status?.featureLevel} ${describeEnd(hold)}` };
 }
 
-function describeEnd({ outdated, offline, isFinishing, untilMs }: Omit<UpgradeHold, 'message'>): string {
+function describeEnd(hold: Omit<UpgradeHold, 'message'>): string {
+  const { outdated, offline, blockers, isFinishing, untilMs } = hold;
+  if (blockers.length > 0 && outdated.length === 0) return `at least as long as ${blockers.join(', and ')}`;
   if (isFinishing) {
     const awaited = [...new Set([...outdated, ...offline])].join(', ') || 'their heartbeats';
     return `only until every member is online with the new release, as spec.upgradeHold requests; waiting for ${awaited}`;

@@ -33,9 +33,13 @@ export interface BackupScheduleSpec {
    */
   credentialsSecretName?: string | undefined;
   /**
-   * A Secret in muster-system whose key "key" is an age identity, AGE-SECRET-KEY-1..., with which backups are encrypted. Keep a copy outside the cluster: backups cannot be restored without it. Default: no encryption.
+   * A Secret in muster-system whose key "key" is an age identity, AGE-SECRET-KEY-1..., with which backups are encrypted. Keep a copy outside the cluster: backups cannot be restored without it. Required unless spec.encryption is None.
    */
   keySecretName?: string | undefined;
+  /**
+   * None writes backups without a key, so that anyone who can read the destination gets every Secret and the CA key. Default: backups are encrypted, and spec.keySecretName is required.
+   */
+  encryption?: 'None' | undefined;
   /**
    * The schedule in UTC: five cron fields, or @hourly, @daily, @weekly, @monthly; separate several with ", ". Default: only on request.
    */
@@ -157,6 +161,10 @@ export interface BackupScheduleStatus {
    * The format of the next backup. A new schedule is Incremental. One that was created below feature level 4 is Full until spec.format changes it.
    */
   format?: ('Incremental' | 'Full') | undefined;
+  /**
+   * When the schedule got its key. The cluster restores an unencrypted backup only if it is older, because anyone who can write to the destination could forge one. Absent once the last of them has expired.
+   */
+  unencryptedUntil?: string | undefined;
   /**
    * When the next run is due, if that is within a year.
    */

@@ -759,6 +759,10 @@ export interface ClusterStatusUpgradeHold {
    */
   message?: string | undefined;
   /**
+   * What an administrator must do before the hold can end.
+   */
+  blockers?: string[] | undefined;
+  /**
    * The fixes and features that need the new level.
    */
   waiting?: string[] | undefined;

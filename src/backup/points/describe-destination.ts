@@ -6,6 +6,8 @@ export interface Listing {
   /** The schedule's finished backups. */
   readonly ids: ReadonlySet<string>;
   readonly isRemote: boolean;
+  /** False if there is no backup, as in a directory whose disk is not mounted. */
+  readonly isAllEncrypted: boolean;
 }
 
 type Destination = BackupScheduleStatus['destination'];

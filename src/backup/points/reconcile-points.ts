@@ -121,7 +121,13 @@ async function reportDestination(
   signal: AbortSignal,
 ): Promise<void> {
   const destination = describeDestination(schedule, listing, clock.now());
-  const status = mergeDiff({ destination: schedule.status?.destination }, { destination });
+  const { destination: former, unencryptedUntil, running } = schedule.status ?? {};
+  // A run that began before the schedule got its key still adds an unencrypted backup.
+  const isAllEncrypted = typeof listing !== 'string' && listing.isAllEncrypted && running === undefined;
+  const status = mergeDiff(
+    { destination: former, unencryptedUntil },
+    { destination, unencryptedUntil: isAllEncrypted ? undefined : unencryptedUntil },
+  );
   if (status === undefined) return;
   // The write is not conditional, because a run rewrites the status often. The end of a run starts another listing.
   await clusterApi.mergePatch(
@@ -178,7 +184,8 @@ async function publishAll(
       failures.push(describeError(error));
     }
   }
-  return { failures, ids, isRemote: (await place.backupStore.isRemote?.()) ?? true };
+  const isAllEncrypted = labels.size > 0 && labels.values().every(({ isEncrypted }) => isEncrypted);
+  return { failures, ids, isAllEncrypted, isRemote: (await place.backupStore.isRemote?.()) ?? true };
 }
 
 async function publish(

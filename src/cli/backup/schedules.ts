@@ -1,6 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { namespaces, secrets } from '../../api/builtin.ts';
 import { describeLockPeriod } from '../../api/cluster/backup.ts';
@@ -8,13 +6,11 @@ import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules, members } from '../../api/generated/resources.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { createKeyText, parseKey } from '../../backup/encryption.ts';
 import { readBucketAccess } from '../../backup/open-backup-store.ts';
 import { isBucket } from '../../backup/backup-store.ts';
 import { throttle } from '../../base/throttle.ts';
 import { systemClock } from '../../base/clock.ts';
 import { applyMergePatch } from '../../base/merge-patch.ts';
-import { readTextFile } from '../../documents/read-text.ts';
 import { parseSelector } from '../../lxd/acl-rule.ts';
 import { checkNotDeclared } from '../../workflows/check-not-declared.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
@@ -27,10 +23,10 @@ import { noteOnInterrupt } from '../shared/interrupt-note.ts';
 import { openProgressLine } from '../shared/progress-line.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { deleteObjects } from '../shared/delete-object.ts';
+import { chooseDefaultKeyFile, provideKey, requireOutside, type KeyFlags } from './key-file.ts';
+import { nameScheduleSecret, requireNoOtherKey, storeInScheduleSecret } from './schedule-secret.ts';
 
-interface CreateFlags extends Pick<BackupSchedule['spec'], 'member'>, SettingFlags {
-  readonly keyFile?: string;
-}
+type CreateFlags = KeyFlags & Pick<BackupSchedule['spec'], 'member'> & SettingFlags;
 
 /** The flags that `create` and `set` share. An empty value stands for the default. */
 interface SettingFlags extends Partial<
@@ -48,7 +44,7 @@ export async function createSchedule(
   connection: ClusterConnection,
   name: string,
   to: string,
-  { keyFile, ...flags }: CreateFlags,
+  flags: CreateFlags,
 ): Promise<void> {
   const { clusterApi, signal } = connection;
   if (!isBucket(to) && !to.startsWith('/'))
@@ -60,7 +56,8 @@ export async function createSchedule(
   await checkSelection(connection, flags);
   const member = await chooseMember(connection, to, flags.member);
   const { region, ...access } = isBucket(to) ? readBucketAccess(process.env) : { region: undefined };
-  const secretName = `backup-${name}`;
+  const secretName = nameScheduleSecret(name);
+  const isEncrypted = flags.encryption !== 'none';
   const spec = {
     to,
     member,
@@ -68,7 +65,7 @@ export async function createSchedule(
     // Applying the patch drops its nulls.
     ...(applyMergePatch({}, readSettings(flags)) as object),
     credentialsSecretName: isBucket(to) ? secretName : undefined,
-    keySecretName: keyFile === undefined ? undefined : secretName,
+    ...(isEncrypted ? { keySecretName: secretName } : { encryption: 'None' as const }),
   };
   const wanted = {
     apiVersion: backupSchedules.apiVersion,
@@ -80,29 +77,16 @@ export async function createSchedule(
   // This client shows no Warning about the missing Secret, which is created after its owner.
   const quiet = createClusterApi(connection.endpoint);
   await using _ = { [Symbol.asyncDispose]: () => quiet.close() };
-  const writer = (keyFile ?? Object.keys(access)[0]) === undefined ? clusterApi : quiet;
+  const writer = isEncrypted || isBucket(to) ? quiet : clusterApi;
   // A dry run first, so that a rejected schedule does not leave a new key behind.
   await writer.apply(backupSchedules, wanted, { ...options, isDryRun: true }, signal);
-  const stringData = { ...access, ...(keyFile === undefined ? {} : { key: await provideKey(keyFile) }) };
-  const {
-    metadata: { uid = '' },
-  } = await writer.create(backupSchedules, wanted, signal);
+  const key = isEncrypted ? await provideScheduleKey(connection, wanted, flags.keyFile) : undefined;
+  const created = await writer.create(backupSchedules, wanted, signal);
   if ('sessionToken' in access)
     console.error(`AWS_SESSION_TOKEN expires: keep Secret ${secretName} in ${systemNamespace} up to date`);
-  if (Object.keys(stringData).length > 0) {
-    const ownerReferences = [{ apiVersion: wanted.apiVersion, kind: wanted.kind, name, uid }];
-    const metadata = { namespace: systemNamespace, name: secretName, ownerReferences };
-    await clusterApi.apply(
-      secrets,
-      { apiVersion: 'v1', kind: secrets.kind, metadata, stringData },
-      options,
-      signal,
-    );
-  }
-  if (keyFile === undefined)
-    console.error(
-      `Anyone who can read ${to} gets every Secret and the cluster's keys; pass --key-file to encrypt backups.`,
-    );
+  const stringData = { ...access, ...(key !== undefined && { key }) };
+  if (Object.keys(stringData).length > 0) await storeInScheduleSecret(connection, created, stringData);
+  if (!isEncrypted) warnOfExposure(to);
   if (writer === quiet && typeof flags.lockDays === 'number')
     console.error(`Warning: ${describeLockPeriod(flags.lockDays)}`);
   if (!flags.schedule) console.error('Without --schedule, it runs only on request.');
@@ -112,14 +96,15 @@ export async function createSchedule(
 export async function changeSchedule(
   connection: ClusterConnection,
   name: string,
-  flags: SettingFlags,
+  flags: KeyFlags & SettingFlags,
 ): Promise<void> {
   const settings = readSettings(flags);
-  if (Object.keys(settings).length === 0)
+  if (Object.keys(settings).length === 0 && (flags.keyFile ?? flags.encryption) === undefined)
     throw new UsageError('nothing to change; "muster backup set --help" lists the flags');
   await checkSelection(connection, flags);
+  const schedule = await getSchedule(connection, name);
   // A merge would keep the labels of the former selector.
-  const { selector } = (await getSchedule(connection, name)).spec;
+  const { selector } = schedule.spec;
   const former = Object.fromEntries(Object.keys(selector?.matchLabels ?? {}).map((key) => [key, null]));
   const replaced = flags.selector && {
     selector: {
@@ -127,8 +112,46 @@ export async function changeSchedule(
       matchLabels: { ...former, ...parseSelector(flags.selector).matchLabels },
     },
   };
-  await change(connection, name, { ...settings, ...replaced });
+  const encryption = await prepareEncryption(connection, schedule, flags);
+  await change(connection, name, { ...settings, ...replaced, ...encryption });
   console.error(`Schedule ${name} changed`);
+  if (flags.encryption === 'none') warnOfExposure(schedule.spec.to);
+  if (flags.keyFile !== undefined && schedule.spec.keySecretName === undefined)
+    console.error(
+      'Its earlier backups stay unencrypted until they expire. If others could read them, change the Secrets, and run: muster cluster rotate-authority',
+    );
+}
+
+/** Returns a merge patch for the spec. The key is stored first, so that no run misses it. */
+async function prepareEncryption(
+  connection: ClusterConnection,
+  schedule: BackupSchedule,
+  { keyFile, encryption }: KeyFlags,
+): Promise<object> {
+  if (encryption === 'none') return { encryption: 'None', keySecretName: null };
+  if (keyFile === undefined) return {};
+  const key = await provideScheduleKey(connection, schedule, keyFile);
+  await storeInScheduleSecret(connection, schedule, { key });
+  return { encryption: null, keySecretName: nameScheduleSecret(schedule.metadata.name) };
+}
+
+async function provideScheduleKey(
+  connection: ClusterConnection,
+  { metadata, spec }: Pick<BackupSchedule, 'metadata' | 'spec'>,
+  given: string | undefined,
+): Promise<string> {
+  const secretName = nameScheduleSecret(metadata.name);
+  const directory = isBucket(spec.to) ? undefined : spec.to;
+  const file = given ?? (await chooseDefaultKeyFile(`${secretName}.key`, directory));
+  if (directory !== undefined) await requireOutside(file, directory);
+  const key = await provideKey(file);
+  for (const name of new Set([secretName, spec.keySecretName ?? secretName]))
+    await requireNoOtherKey(connection, name, key);
+  return key;
+}
+
+function warnOfExposure(to: string): void {
+  console.error(`The backups are not encrypted: anyone who can read ${to} gets every Secret and the CA key.`);
 }
 
 async function checkSelection({ clusterApi, signal }: ClusterConnection, flags: SettingFlags): Promise<void> {
@@ -151,19 +174,6 @@ async function chooseMember(
   const names = (await clusterApi.list(members, {}, signal)).items.map(({ metadata }) => metadata.name);
   if (names.length === 1) return names[0];
   throw new UsageError(`pass --member to choose which of ${names.join(', ')} has the directory ${to}`);
-}
-
-async function provideKey(file: string): Promise<string> {
-  if (file === '') throw new UsageError('--key-file is empty; pass the path of a key file');
-  if (!existsSync(file)) {
-    await writeFile(file, await createKeyText(), { flag: 'wx', mode: 0o600, flush: true });
-    console.error(
-      `A new key was written to ${file}. Keep a copy outside the cluster: backups cannot be restored without it.`,
-    );
-  }
-  const text = await readTextFile(file);
-  await parseKey(text, file);
-  return text;
 }
 
 /** Requests a run and watches it. The cluster continues if this program exits. */
@@ -238,7 +248,7 @@ export async function deleteSchedule(connection: ClusterConnection, name: string
   const { clusterApi, signal } = connection;
   await checkNotDeclared(clusterApi, [{ resource: backupSchedules, object: schedule }], signal);
   // Look for other schedules that use the Secret from `create`, because it would be garbage-collected with this one.
-  const secret = { namespace: systemNamespace, name: `backup-${name}` };
+  const secret = { namespace: systemNamespace, name: nameScheduleSecret(name) };
   const isShared = (await clusterApi.list(backupSchedules, {}, signal)).items.some(
     (other) =>
       other.metadata.name !== name &&

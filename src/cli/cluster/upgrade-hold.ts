@@ -18,6 +18,8 @@ interface FinishFlags extends WaitFlags {
 const place = { name: clusterName };
 /** The time that a member which was just upgraded gets to report its release. */
 const reportMs = 15_000;
+/** The time that the leader gets to notice that a blocker was just removed. */
+const blockersMs = 3_000;
 const finishMs = 60_000;
 
 /** Prints a note on standard error if the feature level is held, and the user may read that. */
@@ -36,7 +38,7 @@ export async function finishUpgrade(
   connection: ClusterConnection,
   { dryRun, yes, wait }: FinishFlags,
 ): Promise<void> {
-  const hold = await requireUpgradedMembers(connection);
+  const hold = await requireFinishable(connection);
   if (hold === 'finished') {
     console.error('There is no upgrade to finish: the cluster is at its newest feature level.');
     return;
@@ -73,8 +75,8 @@ export async function finishUpgrade(
     );
 }
 
-function requireUpgradedMembers(connection: ClusterConnection): Promise<UpgradeHold | 'finished'> {
-  const endMs = performance.now() + reportMs;
+function requireFinishable(connection: ClusterConnection): Promise<UpgradeHold | 'finished'> {
+  const startMs = performance.now();
   return watchUntil(connection, clusters, place, async (cluster) => {
     if (cluster === undefined) throw new Error('the cluster has no Cluster object yet; try again');
     const { featureLevel = Infinity, upgradeHold } = cluster.status ?? {};
@@ -84,8 +86,9 @@ function requireUpgradedMembers(connection: ClusterConnection): Promise<UpgradeH
     const { items } = await connection.clusterApi.list(members, {}, connection.signal);
     const hold = evaluateUpgradeHold(cluster, items, level);
     const outdated = hold.outdated.filter((name) => !hold.offline.includes(name));
-    if (outdated.length === 0) return hold;
-    if (performance.now() < endMs) return undefined;
+    if (outdated.length === 0 && hold.blockers.length === 0) return hold;
+    if (performance.now() < startMs + (outdated.length === 0 ? blockersMs : reportMs)) return undefined;
+    if (outdated.length === 0) throw new Error(`cannot finish the upgrade: ${hold.blockers.join('; ')}`);
     const releases = items.map(
       ({ metadata, status }) => `${metadata.name} runs ${status?.version ?? 'an unknown release'}`,
     );

@@ -1,9 +1,11 @@
 import { findShutdown } from '../../api/cluster/shutdown.ts';
 import {
+  describeEncryptionChoice,
   describeTampering,
   isOverdue,
   explainInactiveSchedule,
   findObjectLockProblem,
+  lacksEncryptionChoice,
 } from '../../api/cluster/backup.ts';
 import { findUpgradeHold } from '../../api/cluster/upgrade-hold.ts';
 import { needsRebootCondition } from '../../api/cluster/upgrade.ts';
@@ -19,6 +21,7 @@ export function evaluateBackups(schedules: readonly BackupSchedule[], nowMs: num
   if (schedules.length > 0)
     return schedules.flatMap((one) => [
       evaluateSchedule(one, nowMs),
+      ...evaluateKey(one),
       ...evaluateDrill(one),
       ...evaluateLock(one, nowMs),
     ]);
@@ -57,6 +60,18 @@ function evaluateSchedule(schedule: BackupSchedule, nowMs: number): Finding {
   return trouble === ''
     ? good(subject, idle === undefined ? newest : `${newest}; ${idle}`)
     : warning(subject, `${newest}${trouble}`, help);
+}
+
+function evaluateKey(schedule: BackupSchedule): readonly Finding[] {
+  const { metadata, spec, status } = schedule;
+  const subject = `backup ${metadata.name}`;
+  const exposure = `anyone who can read ${spec.to} gets every Secret and the CA key`;
+  if (lacksEncryptionChoice(schedule))
+    return [bad(subject, `it has no key, so ${exposure}`, describeEncryptionChoice(metadata.name))];
+  if (spec.encryption === 'None') return [good(subject, `spec.encryption is None, so ${exposure}`)];
+  if (status?.unencryptedUntil === undefined) return [];
+  const help = 'if others could read them, change the Secrets, and run: muster cluster rotate-authority';
+  return [{ ...good(subject, `its backups from before ${status.unencryptedUntil} are not encrypted`), help }];
 }
 
 function evaluateLock(schedule: BackupSchedule, nowMs: number): readonly Finding[] {

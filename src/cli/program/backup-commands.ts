@@ -65,8 +65,7 @@ export function addBackupCommands(program: Command): void {
       lazyClusterAction(async () => (await import('../backup/restore.ts')).restoreBackup, maxTimeoutMs),
     );
   addBackupFileCommands(backup, addChoice);
-  backup
-    .command('store <file>', { isDefault: true })
+  addKeyOptions(backup.command('store <file>', { isDefault: true }), '; default: store-backup.key')
     .description(
       'write only the store to a file, for "musterd cluster restore"; the word "store" is optional',
     )
@@ -80,18 +79,14 @@ export function addBackupCommands(program: Command): void {
 
 function addScheduleCommands(backup: Command): void {
   const load = () => import('../backup/schedules.ts');
-  addSettings(backup.command('create <name> <place>'))
+  addKeyOptions(addSettings(backup.command('create <name> <place>')), '; default: backup-NAME.key')
     .description('create a backup schedule')
     .option('--member <member>', 'the member that writes the backups; a directory must be on that member')
-    .option(
-      '--key-file <file>',
-      'encrypt backups with the age key in this file, which is created if it does not exist',
-    )
     .addHelpText('after', places)
     .action(lazyClusterAction(async () => (await load()).createSchedule));
-  addSettings(backup.command('set <name>'))
+  addKeyOptions(addSettings(backup.command('set <name>')))
     .description(
-      'change the format of a schedule, or its times, retention, selection or drills, for which an empty value restores the default',
+      'change the encryption or format of a schedule, or its times, retention, selection or drills, for which an empty value restores the default',
     )
     .action(lazyClusterAction(async () => (await load()).changeSchedule));
   backup
@@ -151,6 +146,19 @@ function addSettings(command: Command): Command {
         '--backup-format <format>',
         'incremental needs restic; default for a new schedule: incremental',
       ).choices(['incremental', 'full']),
+    );
+}
+
+function addKeyOptions(command: Command, defaultNote = ''): Command {
+  return command
+    .option(
+      '--key-file <file>',
+      `encrypt with the age key in this file, which is created if it does not exist${defaultNote}`,
+    )
+    .addOption(
+      new Option('--encryption <choice>', 'use no key, so that any reader gets every Secret and the CA key')
+        .choices(['none'])
+        .conflicts('keyFile'),
     );
 }
 

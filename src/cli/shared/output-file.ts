@@ -1,10 +1,24 @@
-import { lstat, realpath, stat } from 'node:fs/promises';
-import { dirname } from 'node:path';
+// The one way in which a command creates a file for its user. Another user may be able to write to the same directory.
+import { randomBytes } from 'node:crypto';
+import { lstat, open, realpath, rm, stat, writeFile, type FileHandle } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { renameDurably } from '../../base/replace-file.ts';
+import { fsyncDirectory } from '../../base/sync-to-disk.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { removeOnSignal } from './remove-on-signal.ts';
+
+/** A new file beside its target. It is removed unless it was committed. */
+export interface Draft extends AsyncDisposable {
+  readonly handle: FileHandle;
+  /** Replaces the target. A link there is replaced, not followed. */
+  commit(): Promise<void>;
+}
+
+const privateMode = 0o600;
 
 /**
- * Returns the path to which the finished temporary file may be renamed: `target`, or the file that it links to. Refuses
- * anything else, because the rename would replace a device or a pipe with a regular file. Call it before the work starts.
+ * Returns the target of a name that the user has typed: itself, or the file that it links to. Refuses anything else, because
+ * the rename would replace a device or a pipe with a regular file. Call it before the work starts.
  */
 export async function resolveOutputFile(target: string): Promise<string> {
   if (target === '-') throw new UsageError('cannot write to standard output; specify a file name');
@@ -22,4 +36,32 @@ export async function resolveOutputFile(target: string): Promise<string> {
   if ((await stat(parent).catch(() => undefined))?.isDirectory() !== true)
     throw new UsageError(`cannot write ${target}: directory ${parent} not found`);
   return target;
+}
+
+/** Creates the draft exclusively, under a name that cannot be guessed. */
+export async function openDraft(target: string, mode = privateMode): Promise<Draft> {
+  const path = join(dirname(target), `muster-${randomBytes(4).toString('hex')}.part`);
+  await using stack = new AsyncDisposableStack();
+  stack.use(removeOnSignal(path));
+  const handle = await open(path, 'wx', mode).catch((cause: unknown) => {
+    throw new Error(`cannot write ${target}`, { cause });
+  });
+  stack.defer(() => rm(path, { force: true }));
+  stack.use(handle);
+  const cleanUp = stack.move();
+  return {
+    handle,
+    async commit() {
+      await handle.sync();
+      await handle.close();
+      await renameDurably(path, target);
+    },
+    [Symbol.asyncDispose]: () => cleanUp.disposeAsync(),
+  };
+}
+
+/** Creates a private file, and fails if the name exists, even as a link. */
+export async function createOutputFile(target: string, content: string): Promise<void> {
+  await writeFile(target, content, { flag: 'wx', mode: privateMode, flush: true });
+  await fsyncDirectory(dirname(target));
 }

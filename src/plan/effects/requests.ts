@@ -76,7 +76,8 @@ function followUpgradeHold(scenario: Scenario, after: Cluster, before: Cluster |
   const wanted = after.spec?.upgradeHold;
   if (held === undefined || isDeepStrictEqual(before?.spec?.upgradeHold, wanted)) return;
   const { message: end } = evaluateUpgradeHold(after, scenario.viewAfter().list(members), held.level);
-  const isEnding = wanted?.hours === 0 || wanted?.finish?.level === held.level;
+  const isEnding =
+    held.blockers === undefined && (wanted?.hours === 0 || wanted?.finish?.level === held.level);
   const message = `${isEnding ? `the feature level rises to ${held.level}` : end}; after that, the previous release can no longer be installed`;
   scenario.note(after, { type: 'Change', message });
 }

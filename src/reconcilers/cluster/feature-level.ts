@@ -12,6 +12,7 @@ import { settled, type Step } from '../step.ts';
 
 export interface FeatureLevelDeps {
   readonly listMembers: () => readonly Member[];
+  readonly listUpgradeBlockers: () => string[];
   readonly nowMs: () => number;
   /** The newest level of the leader's release. Just after a downgrade, its Member still shows a higher one. */
   readonly leaderLevel: number;
@@ -29,7 +30,8 @@ export const featureLevelStep: Step<Draft<Cluster>, FeatureLevelDeps> = {
   run(draft, deps) {
     const { status } = draft;
     const members = listJoinedMembers(deps.listMembers());
-    const allowed = Math.min(deps.leaderLevel, findAllowedLevel(draft, members, deps));
+    const blockers = deps.listUpgradeBlockers();
+    const allowed = Math.min(deps.leaderLevel, findAllowedLevel(draft, members, blockers, deps));
     const current = Math.max(status.featureLevel ?? 0, allowed);
     if (current === 0) return settled;
     if (status.featureLevel !== undefined && status.featureLevel !== current)
@@ -38,16 +40,23 @@ export const featureLevelStep: Step<Draft<Cluster>, FeatureLevelDeps> = {
     status.upgradeHold = undefined;
     const level = Math.max(deps.leaderLevel, ...members.map(newestLevelOf));
     if (level <= current) return settled;
-    const { untilMs, message } = evaluateUpgradeHold(draft, members, level);
+    const { untilMs, message } = evaluateUpgradeHold(draft, members, level, blockers);
     const until = untilMs === undefined ? undefined : formatTimestamp(untilMs);
-    status.upgradeHold = { level, until, message, waiting: listFeaturesBetween(current, level) };
+    const waiting = listFeaturesBetween(current, level);
+    status.upgradeHold = { level, until, message, waiting, ...(blockers.length > 0 && { blockers }) };
     return settled;
   },
 };
 
-function findAllowedLevel(cluster: Cluster, members: readonly Member[], deps: FeatureLevelDeps): number {
+function findAllowedLevel(
+  cluster: Cluster,
+  members: readonly Member[],
+  blockers: readonly string[],
+  deps: FeatureLevelDeps,
+): number {
   // A new cluster has no release to return to.
   if (cluster.status?.featureLevel === undefined) return findCommonLevel(members.filter(isOnline));
+  if (blockers.length > 0) return baseLevel;
   const isPresent = (member: Member): boolean => {
     const onlineMs =
       deps.nowMs() - Date.parse(findCondition(member.status, 'Online')?.lastTransitionTime ?? '');

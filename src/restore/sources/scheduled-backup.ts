@@ -55,6 +55,7 @@ export async function openScheduledBackup(
             schedule,
           }),
           key: await readScheduleKey(deps, stored, signal),
+          unencryptedUntil: stored.status?.unencryptedUntil,
         };
   return { ...(await openBackupAtDestination(destination, backup, signal)), relay, schedule };
 }
@@ -105,6 +106,7 @@ export async function createDiskStreamer(
     const order = {
       schedule,
       backup: label.id,
+      isEncrypted: label.isEncrypted,
       relay,
       item,
       hasDisk,

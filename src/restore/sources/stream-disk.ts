@@ -18,6 +18,8 @@ export interface StreamingDeps extends DiskStreamDeps {
 export interface DiskOrder {
   readonly schedule: string;
   readonly backup: string;
+  /** False also for a backup from before the schedule got its key. Absent in an order from release 0.6.0. */
+  readonly isEncrypted?: boolean;
   readonly item: Omit<BackupItem, 'capture' | 'object'>;
   /** It is a VM, or a volume that is a block device. */
   readonly hasDisk: boolean;

@@ -38,7 +38,7 @@ const uses: Record<string, Record<string, (name: string) => object>> = {
 };
 
 const specs: Record<string, object> = {
-  BackupSchedule: { to: '/var/backups/muster', member: 'a', schedule: '@daily' },
+  BackupSchedule: { to: '/var/backups/muster', member: 'a', schedule: '@daily', encryption: 'None' },
   GitRepository: { url: 'https://git.invalid/site.git', serviceAccountName: 'default' },
   Image: { source: { file: 'none.tar.xz', member: 'a' } },
   ImageRemote: { url: 'https://images.invalid', protocol: 'simplestreams' },

@@ -103,7 +103,7 @@ describe('cli/init: a repository', function () {
 
   it('leaves the repository of a restored store suspended', async () => {
     const backup = daemons.dataDir('store.tar');
-    assert.equal((await muster(`backup store ${backup}`)).code, 0);
+    assert.equal((await muster(`backup store ${backup} --encryption none`)).code, 0);
     const { address } = await daemons.config('n1');
     await daemons.stop('n1');
     const where = ['--data-dir', daemons.dataDir('new'), '--name', 'n1', '--address', address];

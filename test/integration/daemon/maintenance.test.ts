@@ -70,7 +70,7 @@ describe('daemon: backups, upgrades and support bundles', function () {
       ...readKubeconfig(kubeconfig()),
       extraHeaders: { 'impersonate-user': 'eve' },
     });
-    const spec = { to: '/tmp', member: 'a' };
+    const spec = { to: '/tmp', member: 'a', encryption: 'None' as const };
     const wanted = {
       apiVersion: backupSchedules.apiVersion,
       kind: backupSchedules.kind,
@@ -108,7 +108,9 @@ describe('daemon: backups, upgrades and support bundles', function () {
   it('runs a backup when it is due', async () => {
     const to = path.join(cluster.root, 'backups');
     await mkdir(to);
-    await create(backupSchedules, 'yearly', { spec: { to, member: 'a', schedule: '0 0 1 1 *' } });
+    await create(backupSchedules, 'yearly', {
+      spec: { to, member: 'a', encryption: 'None', schedule: '0 0 1 1 *' },
+    });
     const api = cluster.api('a');
     const read = async () => (await api.get(backupSchedules, { name: 'yearly' }, signal))?.status;
     await waitUntilFound('its next time', async () => (await read())?.nextRunAt);

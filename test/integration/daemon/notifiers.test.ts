@@ -209,7 +209,12 @@ describe('daemon: Notifiers', function () {
   it('reports a failed backup, and has the new leader report the loss of the previous leader', async () => {
     await add('topics');
     await until('topics', 'Delivered');
-    await sim.create(backupSchedules, 'nightly', { to: '/proc/none', member: 'n2', run: 'now' });
+    await sim.create(backupSchedules, 'nightly', {
+      to: '/proc/none',
+      member: 'n2',
+      encryption: 'None',
+      run: 'now',
+    });
     await untilSent('topics', ['nightly BackupFailed']);
     await sim.patch(clusters, 'cluster', { spec: { offlineThresholdSeconds: 11 } });
     const other = sim.daemons.api('n2');

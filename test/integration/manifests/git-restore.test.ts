@@ -22,7 +22,13 @@ const at = (name: string) => ({ name, namespace: 'shop' });
 async function applyCopies(api: ClusterApi) {
   const { apiVersion } = replicators;
   const options = { fieldManager: 'pipeline', isForced: true };
-  const nightly = { schedule: '0 3 1 1 *', suspend: false, member: 'n1', to: '/nonexistent' };
+  const nightly = {
+    schedule: '0 3 1 1 *',
+    suspend: false,
+    member: 'n1',
+    to: '/nonexistent',
+    encryption: 'None' as const,
+  };
   const schedule = { apiVersion, kind: 'BackupSchedule', metadata: { name: 'nightly' }, spec: nightly };
   const replicator = {
     apiVersion,
@@ -59,7 +65,7 @@ describe('daemon: the Git repositories of a restored store', function () {
     assert.match(await syncNow(before, at('main')), /^Applied/);
     await applyCopies(before);
     const backup = cluster.dataDir('store.tar');
-    assert.equal((await muster('n1', `backup store ${backup}`)).code, 0);
+    assert.equal((await muster('n1', `backup store ${backup} --encryption none`)).code, 0);
     const { address } = await cluster.config('n1');
     await cluster.stop('n1');
     await repository.commit({ 'a.yaml': buildConfigMap('a', '2') });

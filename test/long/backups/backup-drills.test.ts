@@ -54,7 +54,7 @@ describe('long: backup drills', function () {
     await mkdir(place());
     const refused = await tryMuster(cluster(), ['backup', 'create', 'nightly', place(), '--drill', 'often']);
     assert.match(refused.stderr, /spec\.drill\.schedule/);
-    await muster('backup', 'create', 'nightly', place(), '--drill', '@yearly');
+    await muster('backup', 'create', 'nightly', place(), '--drill', '@yearly', '--encryption', 'none');
     const { code, stderr } = await tryMuster(cluster(), ['backup', 'drill', 'nightly']);
     assert.deepEqual([code, /skipped: there is no backup yet/.test(stderr)], [1, true]);
   });
@@ -159,7 +159,7 @@ describe('long: backup drills in a cluster of three', function () {
     const devices = { data: { type: 'disk', disk: { path: '/data', volume: 'data' } } } as const;
     await cluster().apply(buildInstance('db', { devices, backup: { drillCommand: ['false'] } }));
     await waitUntilReady(cluster(), ['db']);
-    await muster('backup', 'create', 'nightly', place, '--member', 'n3');
+    await muster('backup', 'create', 'nightly', place, '--member', 'n3', '--encryption', 'none');
     await muster('backup', 'run', 'nightly');
     await muster('backup', 'set', 'nightly', '--drill', '* * * * *');
     await eventually('the restored instance runs', 120_000, async () => {

@@ -65,7 +65,7 @@ describe('long: faults during incremental backups', function () {
       '-ec',
       'for n in $(seq 10 33); do head -c 3000000 /dev/urandom >/f$n; done',
     );
-    await muster('backup', 'create', 's3', bucket.place, '--keep', '2');
+    await muster('backup', 'create', 's3', bucket.place, '--keep', '2', '--encryption', 'none');
     for (const _ of [1, 2]) await change().then(() => muster('backup', 'run', 's3'));
   });
   // Runs before the cluster is removed, which a later `after` would not.
@@ -123,7 +123,7 @@ describe('long: faults during incremental backups', function () {
   it('survives a directory that fills up, and frees what the failed backup has written', async () => {
     mkdirSync(mounted());
     await runCommand('mount', ['-t', 'tmpfs', '-o', 'size=300M', 'small', mounted()]);
-    await muster('backup', 'create', 'small', mounted(), '--keep', '1');
+    await muster('backup', 'create', 'small', mounted(), '--keep', '1', '--encryption', 'none');
     await muster('backup', 'run', 'small');
     await muster('exec', 'db', '--', 'sh', '-ec', 'head -c 300000000 /dev/urandom >/large');
     assert.match((await tryMuster(client(), ['backup', 'run', 'small'])).stderr, /is partial: .*is full/);
@@ -142,7 +142,7 @@ describe('long: faults during incremental backups', function () {
   it('starts a new repository when a pack is lost, and removes the old one with its last backup', async () => {
     const place = path.join(cluster().directory, 'damaged');
     mkdirSync(place);
-    await muster('backup', 'create', 'damaged', place, '--keep', '1');
+    await muster('backup', 'create', 'damaged', place, '--keep', '1', '--encryption', 'none');
     await muster('backup', 'run', 'damaged');
     const [{ repository = '' } = assert.fail()] = await list(place);
     const data = path.join(place, repository, 'data');

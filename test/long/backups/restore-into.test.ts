@@ -285,7 +285,7 @@ describe('long: restoring a virtual machine into the running cluster', function 
     await write('kept');
     const expected = await read();
     assert.match(expected, /^kept\nkept\n/);
-    await muster(`backup create nightly ${place} --member n1`);
+    await muster(`backup create nightly ${place} --member n1 --encryption none`);
     await muster('backup run nightly');
     await muster('delete vm --force');
     await cluster().kubectl(['delete', 'storagevolume/disk']);

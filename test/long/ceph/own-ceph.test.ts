@@ -198,7 +198,7 @@ describe('long: the Ceph that one member runs', function () {
       'cloud init --anew --preseed ~/cloud.yaml --yes',
       /requires that the Ceph cluster is lost, but it is running/,
     );
-    await muster(`backup create nightly ${place} --member n1`);
+    await muster(`backup create nightly ${place} --member n1 --encryption none`);
     await muster('backup run nightly');
     await muster('delete web --force');
     await restoreOnNewHosts(cluster(), [place], 1, async () => {

@@ -26,6 +26,7 @@ describe('long: the restore of a cluster that runs from Git, beside forced appli
       ...database,
       web: buildDeclaredSet('web', 2),
       nightly: build('BackupSchedule', 'nightly', {
+        encryption: 'None',
         to: placeOf(cluster),
         member: 'n1',
         schedule: '0 0 1 1 *',

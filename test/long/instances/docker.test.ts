@@ -63,7 +63,7 @@ describe('long: Docker in an instance', function () {
     await muster('restore docks one');
     await assertRunsContainer();
     await mkdir(`${cluster().directory}/backups`);
-    await muster('backup create nightly ~/backups --member n1');
+    await muster('backup create nightly ~/backups --member n1 --encryption none');
     await muster('backup run nightly');
     await muster('backup restore ~/backups --instance docks --overwrite');
     await assertRunsContainer();

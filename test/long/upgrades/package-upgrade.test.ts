@@ -190,7 +190,7 @@ describe("long: upgrading three members from the previous release's package", fu
 
   it('backs up the upgraded cluster', async () => {
     await first.run(
-      'mkdir /var/backups/cluster; muster backup create nightly /var/backups/cluster --member n1',
+      'mkdir /var/backups/cluster; muster backup create nightly /var/backups/cluster --member n1 --key-file /root/backup.key',
     );
     await first.run('muster backup run nightly');
     assert.match(await first.run('muster backup list /var/backups/cluster'), /Complete/);

@@ -85,6 +85,7 @@ export async function launchSubjects(
       'n1',
       '--selector',
       `backup=${schedule}`,
+      '--encryption=none',
     ]);
     await runMuster(cluster, ['backup', 'run', schedule]);
     const backup = (await cluster.get(backupSchedules, schedule)).status?.lastRun?.id;

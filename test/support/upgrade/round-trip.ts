@@ -110,7 +110,7 @@ export function testRoundTrip({ name, isWhole }: RoundTripOptions): void {
   it('creates test data with the previous release', async () => {
     const backups = path.join(cluster().directory, 'backups');
     await mkdir(backups);
-    await muster(`backup create nightly ${backups} --member n1 --keep 20`);
+    await muster(`backup create nightly ${backups} --member n1 --keep 20 --key-file ${backups}.key`);
     await muster('launch busybox container --target n2');
     if (isWhole) {
       await importMachineImage(cluster());
@@ -145,9 +145,13 @@ export function testRoundTrip({ name, isWhole }: RoundTripOptions): void {
     const [program, ...first] = previous.musterd;
     const at = (file: string): string => path.join(cluster().directory, file);
     const flags = ['--data-dir', at('restored'), '--name', 'n1', '--address', '127.0.0.1:8443'];
-    await runCommand(program, [...first, 'cluster', 'restore', at('backups'), ...flags], {
-      timeoutMs: 60_000,
-    });
+    await runCommand(
+      program,
+      [...first, 'cluster', 'restore', at('backups'), '--key-file', at('backups.key'), ...flags],
+      {
+        timeoutMs: 60_000,
+      },
+    );
   });
 
   it('downgrades to the previous release, which reads the data that this release has stored', async () => {

@@ -22,7 +22,8 @@ export async function readWork(muster: Muster, directory: string, name: string):
   await muster(`trash restore --instance ${name}`);
   await muster(`copy ${name}/early copied`);
   await muster(`import ${path.join(directory, `${name}.tar`)} imported`);
-  await muster(`backup restore ${path.join(directory, 'backups')} --instance ${name} --as restored`);
+  const backups = path.join(directory, 'backups');
+  await muster(`backup restore ${backups} --key-file ${backups}.key --instance ${name} --as restored`);
   assert.equal(await readNote('copied'), `early ${name}\n`);
   for (const instance of [name, 'imported', 'restored'])
     assert.equal(await readNote(instance), `late ${name}\n`);

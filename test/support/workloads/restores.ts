@@ -100,7 +100,7 @@ export function useBackedUpInstance(cluster: () => TestCluster) {
       assert(held.disks.root.includes(line), line);
     held.uid = (await cluster().get(instances, 'web')).metadata.uid ?? '';
     await mkdir(place());
-    await muster(`backup create nightly ${place()} --member n1`);
+    await muster(`backup create nightly ${place()} --member n1 --encryption none`);
     await muster('backup run nightly');
     held.backup = (await cluster().get(backupSchedules, 'nightly')).status?.lastRun?.id ?? '';
   });

@@ -145,7 +145,7 @@ function listInfrastructure({ backups, dnsPort, gitUrl, webhookUrl }: SitePlaces
     }),
     own('pruned', 'ImageRemote', 'mirror', { url: gitUrl }),
     own('HoldsState', 'ClusterLink', 'rome', {}),
-    own('HoldsState', 'BackupSchedule', 'nightly', { to: backups, member: 'n1' }),
+    own('HoldsState', 'BackupSchedule', 'nightly', { to: backups, member: 'n1', encryption: 'None' }),
     own('HoldsState', 'CephCluster', 'ceph', {}),
     own('HoldsState', 'CephDisk', 'n9-sdb', { member: 'n9', path: '/dev/absent' }),
     own('pruned', 'Notifier', 'ops', { url: webhookUrl, secretName: 'hook', topics: ['BackupFailed'] }),

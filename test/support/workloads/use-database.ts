@@ -55,7 +55,7 @@ export function useDatabase(
 
   async function checkBackup(): Promise<void> {
     await mkdir(`${cluster().directory}/backups`);
-    await muster('backup create nightly ~/backups --member n1');
+    await muster('backup create nightly ~/backups --member n1 --encryption none');
     await checkCopy('backup run nightly', 'backup restore ~/backups --instance db --as result');
     assert.match(await muster('backup points --instance db'), /one instant/);
   }

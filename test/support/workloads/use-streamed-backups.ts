@@ -40,7 +40,7 @@ export function useStreamedBackups(name: string) {
     bucket = await startFaultyBucket(path.join(directory, 'minio'), `${describeNetwork(lab.spec)}.1`);
     await Promise.all([muster('launch busybox one --target n1'), muster('launch busybox two --target n2')]);
     await inside('two', 'head -c 30000000 /dev/urandom >/large; md5sum /large >/sum');
-    await muster(`backup create s3 ${bucket.place} --member n1`, '', bucket.variables);
+    await muster(`backup create s3 ${bucket.place} --member n1 --encryption none`, '', bucket.variables);
     await muster('backup run s3');
   });
   after(() => bucket[Symbol.asyncDispose]());

@@ -6,7 +6,7 @@ describe('backup/points/describe-destination', () => {
   const ran = { lastRun: { id: 'one' }, lastComplete: { id: 'one' } };
   const report = (status: object, listing: Listing | string) =>
     describeDestination({ status }, listing, Date.parse(now));
-  const holding = (...ids: string[]) => ({ ids: new Set(ids), isRemote: false });
+  const holding = (...ids: string[]) => ({ ids: new Set(ids), isRemote: false, isAllEncrypted: true });
 
   it('says nothing before the first run', () => {
     assert.deepEqual([report({}, holding()), report({}, 'no such directory')], [undefined, undefined]);

@@ -13,7 +13,11 @@ import { readCrds } from '../../../src/manifests/sync-definitions.ts';
 import { previousCommit } from '../../support/bare-hosts/previous-release.ts';
 
 /** New fields that may be written while the level is held, each with the reason why the previous release may ignore it. */
-const harmless: Readonly<Record<string, string>> = {};
+const harmless: Readonly<Record<string, string>> = {
+  'BackupSchedule.spec.encryption': 'without a key, it writes unencrypted backups anyway',
+  'BackupSchedule.status.unencryptedUntil': 'it restores only backups with the current key',
+  'Cluster.status.upgradeHold.blockers': 'it cannot raise the level',
+};
 
 /** Such as `Instance.spec.devices.*.type=nic`. */
 function listFields(definitions: readonly unknown[]): readonly string[] {

@@ -1,11 +1,11 @@
-import { readFile, rename, rm, stat } from 'node:fs/promises';
+import { rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { gitRepositories } from '../../../api/generated/resources.ts';
 import { musterGroup } from '../../../api/meta.ts';
 import { storagePrefix } from '../../../apiserver/registry/storage-key.ts';
 import type { BackupHeader } from '../../../backup/backup-index.ts';
-import { openBackup, type BackupChoice } from '../../../backup/open-backup.ts';
+import { openBackup, readStoreFile, type BackupChoice } from '../../../backup/open-backup.ts';
 import { isBucket } from '../../../backup/backup-store.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { describeError } from '../../../base/describe-error.ts';
@@ -92,7 +92,8 @@ async function readArchive(
 ): Promise<{ archive: Buffer; label?: BackupHeader }> {
   if (flags.listDigest !== undefined && !isBucket(place))
     throw new Error('--list-digest is only for locked backups in an S3 bucket');
-  if (!isBucket(place) && (await stat(place)).isFile()) return { archive: await readFile(place) };
+  if (!isBucket(place) && (await stat(place)).isFile())
+    return { archive: await readStoreFile(place, flags.keyFile) };
   const { signal } = new AbortController(); // never aborted: a stalled read times out by itself
   const { directory, label, index } = await openBackup(
     place,

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { listUpgradeBlockers } from '../../../../src/api/cluster/upgrade-blockers.ts';
+import type { BackupScheduleSpec } from '../../../../src/api/generated/backup-schedule.ts';
 import type { Cluster, ClusterUpgradeHold } from '../../../../src/api/generated/cluster.ts';
 import { musterApiVersion } from '../../../../src/api/meta.ts';
 import {
@@ -45,6 +47,7 @@ async function reconcile({ before, members, hold, hours = 1, deps }: Case) {
   const leaderLevel = built[0]?.status.featureLevels?.newest ?? 6;
   const defaults = {
     listMembers: () => built,
+    listUpgradeBlockers: () => [],
     nowMs: () => nowMs,
     leaderLevel,
     leadingSinceMs: 0,
@@ -58,6 +61,19 @@ async function reconcile({ before, members, hold, hours = 1, deps }: Case) {
 const held = { before: 5, members: '6, 6' };
 const expired = { ...held, hours: 168 };
 const finish = (level: number, ...withoutMembers: string[]) => ({ finish: { level, withoutMembers } });
+const withSchedule = (choice: Partial<BackupScheduleSpec>) => ({
+  listUpgradeBlockers: () =>
+    listUpgradeBlockers({
+      backupSchedules: [
+        {
+          apiVersion: musterApiVersion,
+          kind: 'BackupSchedule',
+          metadata: { name: 'nightly' },
+          spec: { to: '/backups', ...choice },
+        },
+      ],
+    }),
+});
 
 const table: readonly (readonly [string, Case, number | undefined])[] = [
   ['starts a new cluster at the newest level', { members: '6' }, 6],
@@ -102,12 +118,30 @@ const table: readonly (readonly [string, Case, number | undefined])[] = [
   ['finishes only the first of two upgrades', { before: 5, members: '7, 7', hold: finish(6) }, 6],
   ['does not finish without an offline member', { ...held, members: '6, 6 offline', hold: finish(6) }, 5],
   ['finishes without a named member', { ...held, members: '6, 5 offline', hold: finish(6, 'n2') }, 6],
+  ['outlasts the week while a schedule has no key', { ...expired, deps: withSchedule({}) }, 5],
+  ['does not finish while a schedule has no key', { ...held, hold: finish(6), deps: withSchedule({}) }, 5],
+  [
+    'holds for such a schedule with a period of zero',
+    { ...held, hold: { hours: 0 }, deps: withSchedule({}) },
+    5,
+  ],
+  ['rises once the schedule has a key', { ...expired, deps: withSchedule({ keySecretName: 'key' }) }, 6],
+  ['rises once the schedule declines a key', { ...expired, deps: withSchedule({ encryption: 'None' }) }, 6],
   ['waits for a named member that is online again', { ...held, members: '6, 5', hold: finish(6, 'n2') }, 5],
 ];
 
 describe('reconcilers/cluster/feature-level', () => {
   for (const [name, given, want] of table)
     it(name, async () => assert.equal((await reconcile(given)).featureLevel, want));
+
+  it('names the schedule that holds the level, and the command that ends that', async () => {
+    const { blockers, message } = (await reconcile({ ...expired, deps: withSchedule({}) })).upgradeHold ?? {};
+    assert.match(
+      blockers?.join() ?? '',
+      /^backup schedule nightly has no key .*backup set nightly --key-file/,
+    );
+    assert.equal(message, `the feature level is held at 5 at least as long as ${blockers?.join()}`);
+  });
 
   it('reports when the post-upgrade hold ends, and what is blocked until then', async () => {
     assert.partialDeepStrictEqual((await reconcile(held)).upgradeHold, {
