@@ -10,7 +10,7 @@
  *   muster-plug ledger    DIRECTORY VERB ...           any verb, with the ledger that decides on links: see host-path.c
  *   muster-plug sysctl    PID NAME VALUE               a parameter of its network, IPC or UTS namespace
  *   muster-plug intercept PID SOCKET                   see intercept.c
- *   muster-plug remap     TARGET SOURCE UID_MAP GID_MAP   on the host: SOURCE with its owners mapped
+ *   muster-plug remap     TARGET SOURCE UID_MAP GID_MAP [devices]   on the host: SOURCE with its owners mapped, by default nodev
  *   muster-plug unremap   TARGET
  *   muster-plug nic                                    see nic.c
  *   muster-plug proxy, unproxy                         see proxy.c
@@ -397,20 +397,37 @@ static int wait_for_parent(void *unused)
 }
 
 /* An idmapped mount takes its map from a user namespace, which needs a process to create it. */
-static void remap(char **args)
+static int open_mapped_namespace(const char *uids, const char *gids)
 {
 	static char stack[64 * 1024] __attribute__((aligned(16)));
-	const char *target = args[0], *source = args[1];
 	char pid[16];
-	pid_t holder = must(clone(wait_for_parent, stack + sizeof stack, CLONE_NEWUSER | SIGCHLD, NULL), "applying", "raw.idmap");
-	write_map(holder, "uid_map", args[2]);
-	write_map(holder, "gid_map", args[3]);
+	pid_t holder = must(clone(wait_for_parent, stack + sizeof stack, CLONE_NEWUSER | SIGCHLD, NULL), "mapping", "the IDs");
+	write_map(holder, "uid_map", uids);
+	write_map(holder, "gid_map", gids);
 	snprintf(pid, sizeof pid, "%d", holder);
 	int users = open_namespace(pid, "user");
 	kill(holder, SIGKILL);
 	waitpid(holder, NULL, 0);
+	return users;
+}
+
+static bool changes_ids(const char *map)
+{
+	unsigned stored, shown;
+	for (int length; sscanf(map, "%u %u %*u%n", &stored, &shown, &length) == 2; map += length)
+		if (stored != shown)
+			return true;
+	return false;
+}
+
+static void remap(char **args)
+{
+	const char *target = args[0], *source = args[1];
+	/* Some file systems do not support idmapped mounts, so none is requested if the IDs stay. */
+	int users = changes_ids(args[2]) || changes_ids(args[3]) ? open_mapped_namespace(args[2], args[3]) : -1;
+	uint64_t attributes = (users < 0 ? 0 : MOUNT_ATTR_IDMAP) | (args[4] == NULL ? MOUNT_ATTR_NODEV : 0);
 	int tree = clone_tree(AT_FDCWD, source, 0, source);
-	set_attributes(tree, MOUNT_ATTR_IDMAP, MS_PRIVATE, users, "the idmapped mount that raw.idmap needs");
+	set_attributes(tree, attributes, MS_PRIVATE, users, users < 0 ? "the root disk" : "the idmapped mount of the root disk");
 	must(syscall(SYS_move_mount, tree, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH), "mounting at", target);
 }
 
@@ -443,10 +460,16 @@ int main(int argc, char **argv)
 		argc -= 2;
 		argv += 2;
 	}
-	if ((argc == 6 && strcmp(argv[1], "remap") == 0) || (argc == 3 && strcmp(argv[1], "unremap") == 0)) {
+	if ((argc == 6 || argc == 7) && strcmp(argv[1], "remap") == 0) {
 		umount2(argv[2], MNT_DETACH | UMOUNT_NOFOLLOW);
-		if (argc == 6)
-			remap(argv + 2);
+		remap(argv + 2);
+		return EXIT_SUCCESS;
+	}
+	if (argc == 3 && strcmp(argv[1], "unremap") == 0) {
+		umount2(argv[2], MNT_DETACH | UMOUNT_NOFOLLOW);
+		/* Mount namespaces that were created meanwhile have a copy, which keeps the disk busy. This detaches them. */
+		if (rmdir(argv[2]) == 0)
+			mkdir(argv[2], 0700);
 		return EXIT_SUCCESS;
 	}
 	if (argc == 8 && strcmp(argv[1], "tpm") == 0) {

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <linux/mount.h>
 #include <lxc/lxccontainer.h>
 #include <netinet/in.h>
 #include <sched.h>
@@ -288,6 +289,14 @@ static int enter_rootfs(int rootfs, int mapped)
 	return fchdir(rootfs) == 0 && chroot(".") == 0 && chdir("/") == 0 ? 0 : errno;
 }
 
+/* Returns a private mount of the directory in which no device can be opened, or -1. */
+static int open_without_devices(const char *directory)
+{
+	struct mount_attr attributes = {.attr_set = MOUNT_ATTR_NODEV};
+	int tree = syscall(SYS_open_tree, AT_FDCWD, directory, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	return tree < 0 || syscall(SYS_mount_setattr, tree, "", AT_EMPTY_PATH, &attributes, sizeof attributes) < 0 ? -1 : tree;
+}
+
 static pid_t fork_in_rootfs(const struct request *request, struct start *start)
 {
 	int ready[2], mapped[2];
@@ -298,7 +307,7 @@ static pid_t fork_in_rootfs(const struct request *request, struct start *start)
 	pid = fork();
 	if (pid == 0) {
 		/* Opened first, because the container's IDs may not traverse the directories that lead to it. */
-		int error = 0, rootfs = open(request->rootfs, O_PATH | O_DIRECTORY | O_CLOEXEC);
+		int error = 0, rootfs = open_without_devices(request->rootfs);
 		close(mapped[1]);
 		if (rootfs < 0 || unshare(CLONE_NEWUSER) < 0 || write(ready[1], "", 1) != 1)
 			error = errno;

@@ -9,6 +9,7 @@
 #include "../muster-session/files.h"
 
 #include <dlfcn.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
 #include <pwd.h>
@@ -55,6 +56,25 @@ int __libc_start_main(main_function *original, int count, char **words, void (*i
 	return next(run_session, count, words, init, fini, loader_fini, stack_end);
 }
 
+static bool is_special(const struct stat *found)
+{
+	return !S_ISREG(found->st_mode) && !S_ISDIR(found->st_mode);
+}
+
+/* Opening a device can have side effects, so the type is checked before, and again in case the file was replaced. */
+static int open_plain(const char *path, int flags, mode_t mode)
+{
+	struct stat found;
+	if (stat(path, &found) < 0 || !is_special(&found)) {
+		int fd = openat(AT_FDCWD, path, flags | O_NONBLOCK | O_NOCTTY, mode);
+		if (fd < 0 || (fstat(fd, &found) == 0 && !is_special(&found)))
+			return fd;
+		close(fd);
+	}
+	errno = EACCES;
+	return -1;
+}
+
 /* The server begins by opening /dev/null as a spare descriptor, and a stopped container has no /dev/null. */
 EXPORTED int open_file(const char *path, int flags, ...) __asm__("open");
 int open_file(const char *path, int flags, ...)
@@ -70,8 +90,7 @@ int open_file(const char *path, int flags, ...)
 		mode = va_arg(rest, mode_t);
 		va_end(rest);
 	}
-	/* Opening a FIFO must not block the session. */
-	return openat(AT_FDCWD, path, is_inside ? flags | O_NONBLOCK | O_NOCTTY : flags, mode);
+	return is_inside ? open_plain(path, flags, mode) : openat(AT_FDCWD, path, flags, mode);
 }
 
 /* libc would load the NSS modules that the container names. The server needs only its own account, and shows other IDs as numbers. */

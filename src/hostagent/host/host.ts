@@ -223,7 +223,7 @@ export async function createHost(deps: HostDeps): Promise<Host> {
       }),
     },
     instances: combineInstanceDrivers(
-      await createLxcDriver({ ...ofBoth, lxcfsDirectory, directory: places.instances }),
+      await createLxcDriver({ ...ofBoth, ranges: ids, lxcfsDirectory, directory: places.instances }),
       await createQemuDriver({
         ...ofBoth,
         directory: places.machines,

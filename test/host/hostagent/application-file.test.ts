@@ -37,6 +37,11 @@ describe("host: the application config file on a container's root disk", () => {
     assert.deepEqual((await find())?.words, ['serve']);
   });
 
+  it('is never read from a device', async () => {
+    execFileSync('mknod', [file(), 'c', '1', '5']);
+    await assert.rejects(find(), /Permission denied/);
+  });
+
   it('does not block on a pipe, and is read only up to a limit', async () => {
     execFileSync('mkfifo', [file()]);
     await assert.rejects(find(), /damaged/);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   chmodSync,
@@ -120,7 +120,7 @@ describe('host: devices', function () {
       },
       { instances: ['red/*'], paths: [at('of-red'), nodes] },
       { instances: ['blue/nest'], nesting: true },
-      { instances: ['blue/boss'], privileged: true, nodes: ['/dev/kmsg'] },
+      { instances: ['blue/boss'], privileged: true, nodes: ['/dev/kmsg', '/dev/loop-control'] },
     ];
     const revoked = { instances: ['red/*'], paths: [at('revoked')] };
     await tenants.create(clusters, 'cluster', { spec: { hostAccess: [...hostAccess, revoked] } });
@@ -632,5 +632,62 @@ describe('host: devices', function () {
 
   it("leaves none of an instance's mounts in the host's mount table", () => {
     assert(!readFileSync('/proc/self/mounts', 'utf8').includes(share));
+  });
+
+  describe('a container that is no longer privileged', () => {
+    const boss = { hostName: 'blue_boss' };
+    const marker = 'of the host';
+    let loop = '';
+    const restartWith = async (security: object): Promise<number> => {
+      await patch('boss', { running: false, boot: { stopSeconds: 0 } });
+      await tenants.until('blue', 'boss', ({ status }) => status?.state === 'Stopped');
+      await patch('boss', { running: true, security });
+      const { status } = await tenants.until('blue', 'boss', (seen) => seen.status?.state === 'Running');
+      return status?.pid ?? 0;
+    };
+    const readRange = (pid: number): readonly number[] =>
+      readFileSync(`/proc/${pid}/uid_map`, 'utf8').trim().split(/ +/).slice(1).map(Number);
+    const readNode = (): string =>
+      tenants.within(boss, 'sh', '-c', 'mount -o remount,bind,dev /; head -c 11 /root/node 2>&1; :');
+
+    const openOwnDevice = (): string => tenants.within(boss, 'sh', '-c', 'echo open </dev/loop-control');
+
+    before(async () => {
+      await patch('boss', {
+        devices: { loops: { type: 'unix-char', unixDevice: { source: '/dev/loop-control' } } },
+      });
+      writeFileSync(at('marker'), marker.padEnd(4_096));
+      loop = execFileSync('losetup', ['--find', '--show', '-r', at('marker')], { encoding: 'utf8' }).trim();
+      const numbers = execFileSync('stat', ['-c', '%Hr %Lr', loop], { encoding: 'utf8' }).trim();
+      tenants.within(boss, 'sh', '-c', `mknod -m 666 /root/node b ${numbers}; chown 100000:7 /root/mine`);
+    });
+    after(() => execFileSync('losetup', ['-d', loop]));
+
+    it("gets IDs of its own, and keeps its files' owners", async () => {
+      const [base = 0, count = 0] = readRange(await restartWith({ privileged: false }));
+      const { status } = await tenants.until('blue', 'nest', () => true);
+      const [other = 0] = readRange(status?.pid ?? 0);
+      assert.equal(count, 2 * 65_536);
+      assert(other < base || other >= base + count);
+      assert.equal(tenants.within(boss, 'stat', '-c', '%u:%g', '/root/mine', '/root'), '100000:7\n0:0\n');
+    });
+
+    it('cannot open a node that it has left on its disk, but still its own devices', () => {
+      assert.match(readNode(), /Permission denied/);
+      assert.equal(openOwnDevice(), 'open\n');
+    });
+
+    it('cannot open that node either if it may create harmless ones', async () => {
+      await restartWith({ interceptMknod: true });
+      assert.match(readNode(), /not permitted/);
+      const script = 'mknod /root/zero c 1 5; head -c 3 /root/zero | wc -c';
+      assert.equal(tenants.within(boss, 'sh', '-c', script), '3\n');
+      assert.equal(openOwnDevice(), 'open\n');
+    });
+
+    it('can be privileged again', async () => {
+      assert.equal(readRange(await restartWith({ privileged: true }))[0], 0);
+      assert.equal(tenants.within(boss, 'stat', '-c', '%u', '/root/mine'), '100000\n');
+    });
   });
 });

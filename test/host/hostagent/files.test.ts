@@ -203,6 +203,8 @@ describe('host: files of a container', function () {
         const own = ['environ', 'mem', 'fd/3', `root${outside}`].map((entry) => `/proc/self/${entry}`);
         for (const path of [`/../../../../../../../..${outside}`, ...own])
           assert(!(await canRead(path)), path);
+        execFileSync('mknod', ['-m', '666', join(rootfs, `zero-${state}`), 'c', '1', '5']);
+        for (const node of [`/zero-${state}`, '/dev/zero']) assert(!(await canRead(node)), node);
         assert(await canRead('/etc/passwd'));
         stdin.end();
         await ended;

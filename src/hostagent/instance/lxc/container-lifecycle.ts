@@ -1,10 +1,9 @@
 import { rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../../base/clock.ts';
-import { HostError, hostErrorFrom } from '../../exec/host-error.ts';
+import { HostError } from '../../exec/host-error.ts';
 import { readBootId } from '../../exec/process-identity.ts';
-import { idCountFromOwnerGid, idMapFromOwner, type IdMap } from '../../exec/id-map.ts';
 import type { RuntimeSpec } from '../driver.ts';
 import { SecretFilesTmpfs } from '../backend/secret-files-tmpfs.ts';
 import { refuseConflictingDefinition } from '../backend/refuse-conflicting-definition.ts';
@@ -18,9 +17,11 @@ import { bootsFile } from './count-boots.ts';
 import { hotplugStderrFile, exitCodeFile } from './lxc-tools.ts';
 import type { ContainerObserver, ContainerObserverDeps } from './container-observer.ts';
 import { removeInterceptionSocket } from './kernel/prepare-sysctls-and-seccomp.ts';
-import { removeRemappedRoot } from './kernel/remap-root.ts';
+import { takeStartIds, type DiskIdsDeps } from './kernel/disk-ids.ts';
+import { hasDeviceRules } from './kernel/has-device-rules.ts';
+import { removeRootMount } from './kernel/root-mount.ts';
 
-export interface ContainerLifecycleDeps extends ContainerObserverDeps, PrepareBootDeps {
+export interface ContainerLifecycleDeps extends ContainerObserverDeps, DiskIdsDeps, PrepareBootDeps {
   readonly observer: ContainerObserver;
   readonly cpus: CpuBalancer;
   readonly guests: GuestSockets;
@@ -58,17 +59,10 @@ export class ContainerLifecycle {
     if (state === undefined) throw new HostError('NotFound', `starting container ${name}: it is not defined`);
     const { spec } = state;
     const { clock, directory } = this.#deps;
-    const { ids: found, isStoredAsInside } = await this.readIds(spec, signal);
-    const isPrivileged = spec.isPrivileged === true;
-    if (isPrivileged && !isStoredAsInside) {
-      const advice = 'recreate it, or copy it into a btrfs pool';
-      const message = `starting container ${name} as privileged: the files on its disk have shifted owners; ${advice}`;
-      throw new HostError('NotSupported', message);
-    }
-    const ids = isPrivileged ? { ...found, base: 0 } : takeIds(found, spec);
+    const diskIds = await takeStartIds(this.#deps, spec, signal);
     using pinned = await this.#deps.cpus.reserve(spec);
     const withCpus = { ...spec, limits: pinned.limits };
-    const boot = await prepareBoot(this.#deps, withCpus, { ...step, ids, isStoredAsInside }, signal);
+    const boot = await prepareBoot(this.#deps, withCpus, { ...step, ...diskIds }, signal);
     for (const file of [bootsFile, hotplugStderrFile, exitCodeFile])
       await rm(join(directory, name, file), { force: true });
     const bootId = await readBootId();
@@ -77,6 +71,7 @@ export class ContainerLifecycle {
       bootId,
       spec,
       bootLimits: spec.limits,
+      hasDeviceRules: hasDeviceRules(spec),
       ...boot,
       isOpen: true,
     };
@@ -105,22 +100,6 @@ export class ContainerLifecycle {
       this.limitTogether(),
       this.#deps.observer.noteStarted(name, { spec, start }, started),
     ]);
-  }
-
-  /** Reads the ID map from the owner of the volume's directory, and whether the files are stored with unshifted IDs. */
-  async readIds(
-    { name, rootfs }: RuntimeSpec,
-    signal: AbortSignal,
-  ): Promise<{ readonly ids: IdMap; readonly isStoredAsInside: boolean }> {
-    const owners = await this.#deps.tools
-      .readOwners([dirname(rootfs), rootfs], signal)
-      .catch((error: unknown) => {
-        signal.throwIfAborted();
-        throw hostErrorFrom(error, `opening the root file system of ${name}: looking at ${rootfs}`);
-      });
-    const [owner = 0, group = 0, root = 0] = owners;
-    const ids = idMapFromOwner(this.#deps.host.idMap, owner, idCountFromOwnerGid(owner, group));
-    return { ids, isStoredAsInside: root < ids.base };
   }
 
   async requestStop(name: string, signal: AbortSignal): Promise<void> {
@@ -157,7 +136,8 @@ export class ContainerLifecycle {
       this.#deps.cgroup.remove(name, cgroups),
       this.#deps.confinement.remove(name),
       new SecretFilesTmpfs(join(this.#deps.directory, name)).remove(this.#deps.commands, signal),
-      removeRemappedRoot(join(this.#deps.directory, name)),
+      removeRootMount(join(this.#deps.directory, name)),
+      this.#deps.ranges.release(name),
       removeInterceptionSocket(join(this.#deps.directory, name)),
     ]);
     await rm(join(this.#deps.directory, name), { recursive: true, force: true });
@@ -176,12 +156,4 @@ export class ContainerLifecycle {
 
 function linksOf(spec: RuntimeSpec | undefined): readonly string[] {
   return spec?.devices.filter(({ type }) => type === 'nic').map(({ id }) => id) ?? [];
-}
-
-function takeIds(ofDisk: IdMap, { name, idCount = ofDisk.count }: RuntimeSpec): IdMap {
-  if (idCount <= ofDisk.count) return { ...ofDisk, count: idCount };
-  throw new HostError(
-    'NotSupported',
-    `starting container ${name}: security.idmap.size is ${idCount}, but its disk was created with ${ofDisk.count} IDs; lower it, or use "muster copy" to get a disk with more`,
-  );
 }

@@ -63,7 +63,9 @@ export class ContainerObserver {
     if (state.init !== undefined && (await isAlive(state.init))) {
       const isFrozen = await this.#deps.running.isFrozen(name);
       const runsWith =
-        start === undefined ? {} : { runsWith: await this.#deps.running.readSpec(name, start) };
+        start === undefined
+          ? {}
+          : { runsWith: await this.#deps.running.readSpec(name, state.init.pid, start) };
       return { ...known, ...runsWith, state: 'Running', pid: state.init.pid, isFrozen };
     }
     if (start?.isOpen !== true) return { ...known, state: 'Stopped' };
@@ -93,6 +95,9 @@ export class ContainerObserver {
     if (monitor === undefined || (await isAlive(monitor))) {
       const isStarting = this.#starting.has(known.name);
       const info = await this.#deps.tools.info(known.name, signal);
+      // A reboot from inside has dropped the rules for the nodes that were attached since the start.
+      if (start !== undefined && info.state === 'RUNNING')
+        await this.#deps.running.allowNodes(known.name, start, signal);
       const running = await this.noteRunning(known.name, state, info, state);
       if (running !== undefined) return { ...known, ...running };
       if (isStarting || info.state !== 'STOPPED' || (monitor !== undefined && (await isAlive(monitor))))

@@ -10,7 +10,8 @@ import type { InstanceHost } from '../instance-host.ts';
 import { limitsToCgroupSettings } from '../backend/limits-to-cgroup-settings.ts';
 import type { IdRange } from '../../../api/instance/raw-idmap.ts';
 import type { SysctlAndSeccompPaths } from './kernel/prepare-sysctls-and-seccomp.ts';
-import type { RemappedRoot } from './kernel/remap-root.ts';
+import type { RootMount } from './kernel/root-mount.ts';
+import { hasDeviceRules } from './kernel/has-device-rules.ts';
 import { listIdRanges } from './kernel/container-ids.ts';
 
 export interface LxcConfigPaths {
@@ -22,8 +23,6 @@ export interface LxcConfigPaths {
   readonly disk?: string | undefined;
   /** The IDs that own the root file system. */
   readonly ids: IdMap;
-  /** Files are stored with their IDs inside the container, behind an idmapped mount. */
-  readonly isStoredAsInside: boolean;
   /** The host resources that are attached to the container. */
   readonly attachments: Attachments;
   /** Unique on the host, even if several members share its cgroups. */
@@ -33,7 +32,8 @@ export interface LxcConfigPaths {
   /** The mount point of lxcfs, if it runs. */
   readonly lxcfs?: string | undefined;
   readonly kernel?: SysctlAndSeccompPaths;
-  readonly remapped?: RemappedRoot | undefined;
+  /** Set for an unprivileged container. */
+  readonly rootMount?: RootMount | undefined;
   /** Set for a container without an init. */
   readonly launch?: Pick<LaunchConfig, 'stopSignal'> | undefined;
 }
@@ -43,12 +43,8 @@ export function buildLxcConfig(spec: RuntimeSpec, host: InstanceHost, places: Lx
   const entries: readonly (readonly [string, string])[] = [
     ['lxc.uts.name', spec.hostname],
     ...rootEntries(spec, places),
-    ...(spec.isPrivileged === true
-      ? [...deviceRules, ...nodeRules(places.attachments)]
-      : ([
-          ...(places.isStoredAsInside ? [['lxc.rootfs.options', 'idmap=container'] as const] : []),
-          ...listIdRanges(places.ids, spec.hostIds).map(idEntry),
-        ] as const)),
+    ...(hasDeviceRules(spec) ? [...deviceRules, ...listNodeRules(places.attachments).flatMap(allow)] : []),
+    ...(spec.isPrivileged === true ? [] : listIdRanges(places.ids, spec.hostIds).map(idEntry)),
     ['lxc.autodev', '1'],
     ['lxc.tty.max', '0'],
     ['lxc.pty.max', '1024'],
@@ -90,15 +86,15 @@ export function formatRawLines({ rawLxc = [] }: Pick<RuntimeSpec, 'rawLxc'>): st
 
 function rootEntries(
   { rootfs }: RuntimeSpec,
-  { remapped }: LxcConfigPaths,
+  { rootMount }: LxcConfigPaths,
 ): readonly (readonly [string, string])[] {
-  if (remapped === undefined) return [['lxc.rootfs.path', `dir:${rootfs}`]];
+  if (rootMount === undefined) return [['lxc.rootfs.path', `dir:${rootfs}`]];
   // When the start-host hook runs, the container has its own copy of the mount. The post-stop hook covers
   // a boot that fails earlier.
   const hooks = ['pre-start', 'start-host', 'post-stop'].map(
-    (type) => [`lxc.hook.${type}`, `'${remapped.hook}'`] as const,
+    (type) => [`lxc.hook.${type}`, `'${rootMount.hook}'`] as const,
   );
-  return [['lxc.rootfs.path', `dir:${remapped.path}`], ...hooks];
+  return [['lxc.rootfs.path', `dir:${rootMount.path}`], ...hooks];
 }
 
 function idEntry({ type, inside, host, count }: IdRange): readonly [string, string] {
@@ -151,8 +147,8 @@ const uncovered = [
 ] as const;
 
 /**
- * A privileged container's root could create a node for any disk and write to it. So only the standard devices, terminals,
- * fuse and tun are allowed. Each of these keys applies to one cgroup version, and is ignored on the other.
+ * A privileged container's root could create a node for any disk, and the node outlasts the grant. So only the standard devices,
+ * terminals, fuse and tun are allowed. Each of these keys applies to one cgroup version, and is ignored on the other.
  */
 const versions = ['lxc.cgroup', 'lxc.cgroup2'] as const;
 const allowedDevices = [
@@ -168,14 +164,14 @@ function allow(rule: string): readonly (readonly [string, string])[] {
   return versions.map((version) => [`${version}.devices.allow`, rule] as const);
 }
 
-function nodeRules(attachments: Attachments): readonly (readonly [string, string])[] {
+export function listNodeRules(attachments: Attachments): readonly string[] {
   const nodes = Object.values(attachments)
     .flat()
     .filter((attachment) => attachment.kind === 'node');
-  return nodes.map(deviceCgroupRule).flatMap(allow);
+  return nodes.map(deviceCgroupRule);
 }
 
-export function deviceCgroupRule({ isBlock, major, minor }: DeviceNodeAttachment): string {
+function deviceCgroupRule({ isBlock, major, minor }: DeviceNodeAttachment): string {
   return `${isBlock ? 'b' : 'c'} ${major}:${minor} rwm`;
 }
 

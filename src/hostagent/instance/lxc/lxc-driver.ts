@@ -29,7 +29,7 @@ import { updateInputFiles } from './input-files.ts';
 import { hasTcpListener } from '../backend/has-listener.ts';
 import { MemberCgroup } from '../../cgroup/member-cgroup.ts';
 import { watchContainers } from './watch-containers.ts';
-import { createLxcTools } from './lxc-tools.ts';
+import { createLxcTools, type LxcTools } from './lxc-tools.ts';
 import { readUsage } from '../backend/read-usage.ts';
 import { RunningContainers } from './running-containers.ts';
 import {
@@ -45,9 +45,10 @@ import { Confinement } from './apparmor/confinement.ts';
 import { CpuBalancer } from './cpus/cpu-balancer.ts';
 import { GuestSockets } from './guest-socket/guest-sockets.ts';
 import { ContainerLifecycle } from './container-lifecycle.ts';
+import { readDiskIds, type DiskIdsDeps } from './kernel/disk-ids.ts';
 import { ContainerObserver } from './container-observer.ts';
 
-export interface LxcDriverDeps {
+export interface LxcDriverDeps extends Pick<DiskIdsDeps, 'ranges'> {
   readonly commands: CommandRunner;
   readonly sessions: SessionRunner;
   readonly clock: Clock;
@@ -76,6 +77,7 @@ const attachNicName = 'attach-nic';
 class LxcDriver implements InstanceDriver {
   readonly name = 'lxc';
   readonly #deps: LxcDriverDeps;
+  readonly #tools: LxcTools;
   readonly #observer: ContainerObserver;
   readonly #lifecycle: ContainerLifecycle;
   readonly #states: LxcStateCache;
@@ -87,12 +89,12 @@ class LxcDriver implements InstanceDriver {
 
   constructor(deps: LxcDriverDeps) {
     this.#deps = deps;
-    const tools = createLxcTools(deps.commands, deps.directory);
+    this.#tools = createLxcTools(deps.commands, deps.directory);
     const cgroup = deps.cgroup ?? new MemberCgroup(cgroupBaseOf(deps.directory), listCgroupRoots);
     this.#logs = new ConsoleLogs(deps);
     this.#states = new LxcStateCache(deps.directory);
     this.#processes = new ProcessWatch(deps.clock);
-    const parts = { ...deps, states: this.#states, tools, cgroup };
+    const parts = { ...deps, states: this.#states, tools: this.#tools, cgroup };
     this.#running = new RunningContainers(parts);
     this.#observer = new ContainerObserver({ ...parts, running: this.#running });
     this.#cpus = new CpuBalancer({ ...parts, listCgroups: (name) => this.#running.listCgroups(name) });
@@ -266,8 +268,8 @@ class LxcDriver implements InstanceDriver {
     if (spec === undefined)
       throw new HostError('NotFound', `opening the files of ${name}: this member has no such instance`);
     if (observed?.state === 'Stopped') {
-      const { ids, isStoredAsInside } = await this.#lifecycle.readIds(spec, signal);
-      const stored = isStoredAsInside ? { ...ids, base: 0 } : ids;
+      const { ids, storedAs } = await readDiskIds({ ...this.#deps, tools: this.#tools }, spec, signal);
+      const stored = { ...ids, base: storedAs };
       return sessions.open(
         buildFileAccessCommand(work, { rootfs: { directory: spec.rootfs, ids: stored } }),
         signal,

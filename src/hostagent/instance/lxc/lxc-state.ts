@@ -29,6 +29,8 @@ export interface LxcStart {
   readonly spec: RuntimeSpec;
   /** The limits that liblxc applies at each boot. Absent if an earlier release started the container. */
   readonly bootLimits?: InstanceLimits;
+  /** See `hasDeviceRules`. Absent if an earlier release started the container. */
+  readonly hasDeviceRules?: boolean;
   readonly attachments: Attachments;
   /** The application's environment and directory, which other programs in the container also get. */
   readonly surroundings?: Pick<InstanceProgram, 'directory' | 'environment'>;

@@ -2,7 +2,8 @@ import { readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findReleaseRoot } from '../../../base/release-root.ts';
 import { systemCodeOf } from '../../../base/system-code-of.ts';
-import { defaultTimeoutMs, type CommandRunner } from '../../exec/command.ts';
+import { defaultTimeoutMs, stallTimeoutMs, type CommandRunner } from '../../exec/command.ts';
+import { diskProgram } from '../../exec/disk-program.ts';
 import { HostError, isHostError } from '../../exec/host-error.ts';
 import { parseLxcFailure, parseLxcInfo, type LxcInfo } from './lxc-output.ts';
 
@@ -19,6 +20,13 @@ export interface LxcTools {
   removeLinks(links: readonly string[], signal: AbortSignal): Promise<void>;
   /** Returns the owning user and then the group of each directory. */
   readOwners(directories: readonly string[], signal: AbortSignal): Promise<readonly number[]>;
+  /** Searches the owners, groups and ACLs of all files. IDs are counted from `base`. */
+  findHighestId(rootfs: string, base: number, signal: AbortSignal): Promise<FileId>;
+}
+
+interface FileId {
+  readonly id: number;
+  readonly path: string;
 }
 
 const program = join(findReleaseRoot(import.meta.url), 'build', 'muster-lxc');
@@ -79,6 +87,12 @@ export function createLxcTools(commands: CommandRunner, lxcPath: string): LxcToo
     async readOwners(directories, signal) {
       const args = ['--format=%u\n%g', '--', ...directories];
       return (await commands.run({ program: 'stat', args }, signal)).trim().split('\n').map(Number);
+    },
+
+    async findHighestId(rootfs, base, signal) {
+      const audit = { program: diskProgram, args: ['audit', rootfs, `${base}`], timeoutMs: stallTimeoutMs };
+      const [, path = '/', id = 0] = /^id\n([^\n]*)\n(\d+)\n/.exec(await commands.run(audit, signal)) ?? [];
+      return { id: Number(id), path };
     },
   };
 }

@@ -24,8 +24,10 @@ import { findDisk } from './find-disk.ts';
 import { prepareGuestSocket } from './guest-socket/guest-files.ts';
 import { checkFileDirectory, prepareInputFiles } from './input-files.ts';
 import { findRootId, listIdRanges } from './kernel/container-ids.ts';
+import type { DiskIds } from './kernel/disk-ids.ts';
+import { hasDeviceRules } from './kernel/has-device-rules.ts';
 import { prepareSysctlsAndSeccomp } from './kernel/prepare-sysctls-and-seccomp.ts';
-import { prepareRemappedRoot } from './kernel/remap-root.ts';
+import { prepareRootMount } from './kernel/root-mount.ts';
 import { formatRawLines, buildLxcConfig, type LxcConfigPaths } from './lxc-config.ts';
 import type { LxcStart } from './lxc-state.ts';
 import type { LxcTools } from './lxc-tools.ts';
@@ -48,21 +50,18 @@ export type StartStep = Extract<InstanceStep, { action: 'start' }>;
 export async function prepareBoot(
   { commands, host, cgroup, running, confinement, lxcfsDirectory, ...deps }: PrepareBootDeps,
   spec: RuntimeSpec,
-  {
-    attachments,
-    cloudSeed,
-    ids,
-    isStoredAsInside,
-  }: Pick<LxcConfigPaths, 'ids' | 'isStoredAsInside'> & StartStep,
+  { attachments, cloudSeed, ids, storedAs }: DiskIds & StartStep,
   signal: AbortSignal,
 ): Promise<Pick<LxcStart, 'attachments' | 'surroundings'>> {
   const directory = join(deps.directory, spec.name);
   // liblxc could not even report the state of a container whose configuration it rejects.
   if (spec.rawLxc !== undefined) await deps.tools.check(spec.name, formatRawLines(spec), signal);
   await prepareHost(commands, spec, signal);
-  const [kernel, remapped, launch, hasLxcfs, appArmorLabel, disk] = await Promise.all([
+  const [kernel, rootMount, launch, hasLxcfs, appArmorLabel, disk] = await Promise.all([
     prepareSysctlsAndSeccomp(directory, spec, host),
-    spec.hostIds === undefined || isStoredAsInside ? undefined : prepareRemappedRoot(directory, spec, ids),
+    spec.isPrivileged === true
+      ? undefined
+      : prepareRootMount(directory, spec, { ids, storedAs }, hasDeviceRules(spec)),
     findLaunchConfig(commands, spec, signal),
     isLxcfsRunning(lxcfsDirectory, (program, args, timeoutMs) =>
       commands.run({ program, args, timeoutMs }, signal),
@@ -78,11 +77,10 @@ export async function prepareBoot(
     cgroup: cgroup.of(spec.name),
     attachments,
     kernel,
-    remapped,
+    rootMount,
     launch,
     disk,
     ids,
-    isStoredAsInside,
     appArmorLabel,
     lxcfs: hasLxcfs ? lxcfsDirectory : undefined,
   });

@@ -4,6 +4,8 @@ import { replaceFile } from '../../../base/replace-file.ts';
 import type { Attachment, Attachments, DeviceSpec } from '../../device/driver.ts';
 import type { CommandRunner } from '../../exec/command.ts';
 import { HostError } from '../../exec/host-error.ts';
+import { maxIds } from '../../exec/id-map.ts';
+import { readText } from '../../exec/read-text.ts';
 import { isAlive } from '../../exec/process-identity.ts';
 import { applyCgroupSettings, setFrozen, thawDescendantCgroups } from '../../cgroup/cgroup-files.ts';
 import { locateCgroup, payloadCgroup } from '../../cgroup/cgroup-places.ts';
@@ -14,7 +16,7 @@ import { listDefaultDevices } from './default-devices.ts';
 import { findExitedDeviceHelpers } from './device-helpers.ts';
 import { attachLive, detachLive, type LiveContainer } from './live-attachments.ts';
 import { findDisk } from './find-disk.ts';
-import { deviceCgroupRule } from './lxc-config.ts';
+import { listNodeRules } from './lxc-config.ts';
 import type { InstanceHost } from '../instance-host.ts';
 import { hasDiskIoLimits, limitsToCgroupSettings } from '../backend/limits-to-cgroup-settings.ts';
 import type { LxcStart } from './lxc-state.ts';
@@ -90,6 +92,11 @@ export class RunningContainers {
     const { init, start } = (await this.#deps.states.load(name)) ?? {};
     if (init === undefined || start === undefined || !(await isAlive(init)))
       throw new HostError('Busy', `attaching a device to ${name}: it is not running`);
+    if (device.type === 'tpm' && start.hasDeviceRules === true && start.spec.isPrivileged !== true)
+      throw new HostError(
+        'NotSupported',
+        `attaching a TPM to ${name}: a container that intercepts mknod gets one only at its start; restart it`,
+      );
     const had = start.spec.devices.find(({ id }) => id === device.id);
     const container = await this.#describe(name, init.pid, start);
     const displaced: string[] = [];
@@ -97,13 +104,17 @@ export class RunningContainers {
       for (const command of listMtuCommands(device, container.pid))
         await this.#deps.commands.run(command, signal);
     else displaced.push(...(await attachLive(container, device.id, attachments, signal)));
-    for (const attachment of attachments) {
-      if (start.spec.isPrivileged === true && attachment.kind === 'node')
-        await this.#deps.tools.allowDevice(name, deviceCgroupRule(attachment), signal);
-    }
+    await this.allowNodes(name, { ...start, attachments: { [device.id]: attachments } }, signal);
     const all = { ...start.attachments, [device.id]: attachments };
     const others = start.spec.devices.filter(({ id }) => id !== device.id);
     await this.#noteDevices(name, [...others, device], all, displaced);
+  }
+
+  /** Adds the device nodes to the rules of a container that has any. They last until it next boots. */
+  async allowNodes(name: string, start: LxcStart, signal: AbortSignal): Promise<void> {
+    if (start.hasDeviceRules !== true && start.spec.isPrivileged !== true) return;
+    for (const rule of listNodeRules(start.attachments))
+      await this.#deps.tools.allowDevice(name, rule, signal);
   }
 
   async unplug(name: string, { id }: DeviceSpec, signal: AbortSignal): Promise<void> {
@@ -124,10 +135,25 @@ export class RunningContainers {
   }
 
   /** Returns the effective spec, without the devices whose helper process has exited. */
-  async readSpec(name: string, { attachments, spec }: LxcStart): Promise<RuntimeSpec> {
+  async readSpec(name: string, pid: number, start: LxcStart): Promise<RuntimeSpec> {
+    const { attachments } = start;
+    const spec = await this.#withSharedIds(pid, start);
     const ended = await findExitedDeviceHelpers(attachments, join(this.#deps.directory, name));
     if (ended.length === 0) return spec;
     return { ...spec, devices: spec.devices.filter((device) => ended.every(({ id }) => id !== device.id)) };
+  }
+
+  /**
+   * Earlier releases gave the host's whole range of IDs to a container whose disk has none. A count that no definition can
+   * have makes it report that it needs a restart.
+   */
+  async #withSharedIds(pid: number, { hasDeviceRules, spec }: LxcStart): Promise<RuntimeSpec> {
+    if (hasDeviceRules !== undefined) return spec;
+    const lines = (await readText(`/proc/${pid}/uid_map`)).split('\n');
+    const isShared = lines
+      .map((line) => line.trim().split(/ +/).map(Number))
+      .some(([inside = 0, host = 0]) => host - inside === this.#deps.host.idMap.base);
+    return isShared ? { ...spec, idCount: maxIds + 1 } : spec;
   }
 
   async isFrozen(name: string): Promise<boolean> {

@@ -9,6 +9,7 @@ import {
 import { findReleaseRoot } from '../../../../base/release-root.ts';
 import type { Attachment, Attachments } from '../../../device/driver.ts';
 import type { CommandRunner } from '../../../exec/command.ts';
+import { withIdmappedMountNoSymlinks } from '../../../exec/disk-program.ts';
 import { HostError, isHostError } from '../../../exec/host-error.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 import { injectedFilesDirectory, networkScript } from './network-script.ts';
@@ -26,8 +27,8 @@ export async function findLaunchConfig(
 }
 
 /**
- * Reads the file defensively, because the container's root could have made it a symlink to a host file, a pipe
- * or a huge file.
+ * Reads the file defensively, because the container's root could have made it a symlink to a host file, a pipe,
+ * a device node or a huge file.
  */
 async function readApplication(
   commands: CommandRunner,
@@ -36,7 +37,9 @@ async function readApplication(
 ): Promise<Application | undefined> {
   const how = ['iflag=nofollow,nonblock,noctty,fullblock', `bs=${maxApplicationBytes}`, 'count=1'];
   const args = [`if=${join(rootfs, applicationFile)}`, ...how, 'status=none'];
-  const text = await commands.run({ program: 'dd', args }, signal).catch((error: unknown) => {
+  const unmapped = { base: 0, count: 0 };
+  const read = withIdmappedMountNoSymlinks({ program: 'dd', args }, rootfs, unmapped, unmapped);
+  const text = await commands.run(read, signal).catch((error: unknown) => {
     if (isHostError(error) && error.failed?.stderrTail.includes('No such file') === true) return undefined;
     throw error;
   });

@@ -25,7 +25,6 @@ const places = {
   plugDevices: '/data/instances/default_web/plug-devices',
   cgroup: 'muster/ab/default_web',
   ids: { base: 1_000_000, count: 65_536 },
-  isStoredAsInside: false,
   attachments: {},
 };
 
@@ -91,9 +90,16 @@ lxc.environment = GREETING=hello world
     });
   }
 
-  it("idmaps the mount of a volume that stores the container's own IDs", () => {
-    const config = buildLxcConfig(spec, host, { ...places, isStoredAsInside: true });
-    assert.match(config, /^lxc\.rootfs\.options = idmap=container$/m);
+  it('boots from the mount that the hook makes before the namespaces exist', () => {
+    const rootMount = { path: '/data/root', hook: '/data/hook' };
+    const config = buildLxcConfig(spec, host, { ...places, rootMount });
+    assert.match(config, /^lxc\.rootfs\.path = dir:\/data\/root\nlxc\.hook\.pre-start = '\/data\/hook'$/m);
+  });
+
+  it('gives device rules to an unprivileged container that may create nodes', () => {
+    const config = buildLxcConfig({ ...spec, intercepted: ['mknod'] }, host, places);
+    assert.match(config, /^lxc\.cgroup2\.devices\.deny = a$/m);
+    assert.match(config, /^lxc\.idmap = u 0 1000000 65536$/m);
   });
 
   it('allows a privileged container only the standard devices and its own', () => {

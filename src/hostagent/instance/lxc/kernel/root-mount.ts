@@ -4,29 +4,33 @@ import type { IdRange } from '../../../../api/instance/raw-idmap.ts';
 import { quoteForShell } from '../../../../base/quote-for-shell.ts';
 import { replaceFile } from '../../../../base/replace-file.ts';
 import { HostError } from '../../../exec/host-error.ts';
-import type { IdMap } from '../../../exec/id-map.ts';
 import type { RuntimeSpec } from '../../driver.ts';
 import { hotplugStderrFile } from '../lxc-tools.ts';
 import { plugProgram } from '../plug-devices.ts';
 import { findRootId, listIdRanges } from './container-ids.ts';
+import type { DiskIds } from './disk-ids.ts';
 import { pathBesideContainerDir } from './path-beside-container-dir.ts';
 
 /** The path that liblxc boots from, and the hook that mounts the root file system there during the boot. */
-export interface RemappedRoot {
+export interface RootMount {
   readonly path: string;
   readonly hook: string;
 }
 
 /**
- * Applies `raw.idmap` to a disk whose files are stored with the container's own host IDs. An idmapped mount shows the files
- * with the IDs of the new map, so the disk and its snapshots stay unchanged.
+ * Prepares the mount that an unprivileged container boots from. It shows the files with the container's host IDs, so the disk
+ * stays unchanged, and it opens no devices, whose nodes a privileged run may have left.
+ *
+ * The kernel locks `nodev` only on a mount that exists before the container's namespaces do. The container's root could
+ * clear the flag on a mount that liblxc makes.
  */
-export async function prepareRemappedRoot(
+export async function prepareRootMount(
   directory: string,
   { name, rootfs, hostIds = [] }: RuntimeSpec,
-  ids: IdMap,
-): Promise<RemappedRoot> {
-  if (hostIds.some(({ inside, count }) => inside + count > ids.count))
+  { ids, storedAs }: DiskIds,
+  opensDevices: boolean,
+): Promise<RootMount> {
+  if (storedAs !== 0 && hostIds.some(({ inside, count }) => inside + count > ids.count))
     throw new HostError(
       'NotSupported',
       `starting container ${name}: raw.idmap names an ID in the container above ${ids.count - 1}, which its disk cannot store`,
@@ -39,23 +43,24 @@ export async function prepareRemappedRoot(
   const formatMap = (type: IdRange['type']): string =>
     listIdRanges(ids, hostIds)
       .filter((range) => range.type === type)
-      .map(({ inside, host, count }) => `${ids.base + inside} ${host} ${count}\n`)
+      .map(({ inside, host, count }) => `${storedAs + inside} ${host} ${count}\n`)
       .join('');
   const format = (...words: readonly string[]): string =>
     [plugProgram, ...words].map(quoteForShell).join(' ');
   const hook = join(directory, 'remap-root');
+  const mount = format('remap', path, rootfs, formatMap('uid'), formatMap('gid'));
   const lines = [
     '#!/bin/sh',
     `exec 2>>${quoteForShell(join(directory, hotplugStderrFile))}`,
     `[ "$3" = pre-start ] || exec ${format('unremap', path)}`,
-    `exec ${format('remap', path, rootfs, formatMap('uid'), formatMap('gid'))}`,
+    `exec ${mount}${opensDevices ? ' devices' : ''}`,
   ];
   await replaceFile(hook, `${lines.join('\n')}\n`, 0o700);
   return { path, hook };
 }
 
 /** Removes the mount point, but never recursively: a start that was killed may have left the root file system mounted there. */
-export async function removeRemappedRoot(directory: string): Promise<void> {
+export async function removeRootMount(directory: string): Promise<void> {
   const { parent, path } = placesOf(directory);
   for (const empty of [path, parent]) await rmdir(empty).catch(() => undefined);
 }
