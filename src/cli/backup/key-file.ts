@@ -19,10 +19,8 @@ export async function chooseDefaultKeyFile(name: string, destination: string | u
   if (isExposed) await mkdir(directory, { recursive: true, mode: 0o700 });
   const file = path.join(directory, name);
   const found = await lstat(file).catch(() => undefined);
-  // Another user could have put a key there that they know. Windows has neither user IDs nor modes.
-  const uid = process.getuid?.();
-  const isOwn =
-    found?.isFile() === true && (uid === undefined || (found.uid === uid && (found.mode & 0o077) === 0));
+  // Another user could have put a key there that they know.
+  const isOwn = found?.isFile() === true && found.uid === process.getuid?.() && (found.mode & 0o077) === 0;
   if (found !== undefined && !isOwn)
     throw new UsageError(`${file} exists, and is not a private file of yours; name a key with --key-file`);
   return file;

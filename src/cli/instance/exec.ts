@@ -1,10 +1,11 @@
 import { once } from 'node:events';
-import { createServer, type AddressInfo, type Socket } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { isApiError } from '../../api/api-error.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { execInInstance } from '../../runtime/exec-in-instance.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
+import { acceptOwnViewer } from './shared/accept-own-viewer.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { runAttached, type AttachOptions } from './shared/run-attached.ts';
 import type { GlobalFlags } from '../program/flags.ts';
@@ -111,7 +112,7 @@ function readVariable(text: string): string {
   throw new UsageError(`--env takes NAME=VALUE, not "${text}"`);
 }
 
-/** Serves the screen only to the first viewer that connects, because every local user can reach the port. */
+/** Serves the screen to one viewer of this user. */
 async function serveScreen(connection: ClusterConnection, name: string): Promise<void> {
   const { endpoint, namespace } = connection;
   if ((await getInstance(connection, name)).spec.type !== 'virtual-machine')
@@ -121,8 +122,7 @@ async function serveScreen(connection: ClusterConnection, name: string): Promise
   const { port } = server.address() as AddressInfo; // the server listens on TCP
   console.error('Waiting for a VNC viewer at');
   console.log(`vnc://127.0.0.1:${port}`);
-  const viewer = await new Promise<Socket>((resolve) => server.once('connection', resolve));
-  server.close();
+  const viewer = await acceptOwnViewer(server);
   const left = new Promise((resolve) => viewer.on('error', resolve).on('close', resolve));
   using undo = new DisposableStack();
   undo.defer(() => viewer.destroy());

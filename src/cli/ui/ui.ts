@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
-import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { webPaths, type SignInCode } from '../../api/access/web-session.ts';
 import { defaultNamespace } from '../../api/names.ts';
@@ -12,6 +10,7 @@ import { apiErrorFromResponse, unreachableError } from '../../runtime/to-api-err
 import { signIn, withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
 import { findKubeconfigFiles } from '../shared/kubeconfig-files.ts';
 import { clusterLinkEnvVar } from '../shared/cluster-link-env-var.ts';
+import { isOwnUser } from '../shared/is-own-user.ts';
 import type { GlobalFlags } from '../program/flags.ts';
 import { fetchSessionState, Forwarder } from './forwarder.ts';
 import { listenOnLoopback } from './listen-on-loopback.ts';
@@ -24,14 +23,6 @@ interface UiFlags extends GlobalFlags {
   readonly ip?: boolean;
   readonly port?: string;
 }
-
-/** Loopback addresses as /proc/net shows them on a little-endian host. An IPv6 socket can carry IPv4 too. */
-const spellings: ReadonlyMap<string, readonly string[]> = new Map([
-  ['127.0.0.1', ['0100007F', '0000000000000000FFFF00000100007F']],
-  ['::1', ['00000000000000000000000001000000']],
-]);
-const established = '01'; // a closed socket is listed as root's
-const attemptCount = 3; // the tables are read in pieces, and can skip lines when other connections close meanwhile
 
 export async function openUi(flags: UiFlags): Promise<void> {
   if ((process.env[clusterLinkEnvVar] ?? '') !== '')
@@ -59,6 +50,7 @@ async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): P
     console.log(
       `Single-use link that signs in as ${user.name}, valid until Ctrl-C: ${withNamespace(link, namespace)}`,
     );
+  // Every local user can see the link in the browser's arguments, so the code alone is not enough.
   const forwarder = new Forwarder({ ways, port: loopback.port, isByIp: ip, isOwnUser, reportLink });
   loopback.serve((request, response, head) => forwarder.handle(request, response, head));
   reportLink(forwarder.link);
@@ -69,13 +61,6 @@ async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): P
 /** Adds the kubeconfig's namespace to the link, because the API cannot list a tenant's namespaces. */
 function withNamespace(link: string, namespace: string): string {
   return namespace === defaultNamespace ? link : `${link}&namespace=${encodeURIComponent(namespace)}`;
-}
-
-/** Every local user can see the link in the browser's arguments, so check the peer's user. Only Linux reports it. */
-async function isOwnUser(socket: Socket): Promise<boolean> {
-  if (process.platform !== 'linux') return true;
-  const user = await findPeerUser(socket);
-  return user !== undefined && [0, process.getuid?.(), Number(process.env['SUDO_UID'] ?? 0)].includes(user);
 }
 
 function openBrowser(link: string): void {
@@ -106,25 +91,4 @@ async function printLink({ endpoint, namespace, signal }: ClusterConnection): Pr
   console.log(
     withNamespace(`${endpoint.server.replace(/\/$/, '')}${webPaths.login}#code=${code}`, namespace),
   );
-}
-
-/** Returns the local Linux user who owns the other end of a loopback connection, or undefined if that is unknown. */
-async function findPeerUser(socket: Socket): Promise<number | undefined> {
-  const spell = (address = '', port = 0): readonly string[] =>
-    (spellings.get(address) ?? []).map((one) => `${one}:${port.toString(16).toUpperCase().padStart(4, '0')}`);
-  const theirs = spell(socket.remoteAddress, socket.remotePort);
-  const ours = spell(socket.localAddress, socket.localPort);
-  for (let attempt = 0; attempt < attemptCount; attempt += 1) {
-    // A host without IPv6 has no tcp6 table.
-    const tables = ['tcp', 'tcp6'].map((name) => readFile(`/proc/net/${name}`, 'utf8').catch(() => ''));
-    const row = (await Promise.all(tables))
-      .flatMap((table) => table.split('\n'))
-      .map((line) => line.trim().split(/\s+/))
-      .find(
-        ([, from = '', to = '', state]) =>
-          theirs.includes(from) && ours.includes(to) && state === established,
-      );
-    if (row !== undefined) return Number(row[7]);
-  }
-  return undefined;
 }
