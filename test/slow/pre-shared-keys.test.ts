@@ -168,7 +168,7 @@ describe('slow: pre-shared keys', function () {
     await hosts.stop('a');
     await rm(hosts.dataDir('a'), { recursive: true });
     const own = ['--data-dir', hosts.dataDir('a'), '--name', 'a', '--address', addresses.a];
-    const restored = await runMusterd(['cluster', 'restore', file, ...own]);
+    const restored = await runMusterd(['cluster', 'restore', file, ...own, '--rejoin', 'n2']);
     assert.equal(restored.code, 0, restored.stderr);
     await hosts.start('a', [], 'sim');
     a = hosts.api('a');

@@ -92,7 +92,7 @@ export function describeUsedKey(holder: KeyHolder, use: UsedKey): KeyProblem {
   const isFormer = use.holder === describeHolder(holder) && use.uid !== holder.metadata.uid;
   const cause =
     use.isRevoked === true
-      ? 'was revoked when a compromised member was removed'
+      ? 'was revoked when a compromised member was removed, or by a restore without --rejoin for it'
       : `was already used for ${isFormer ? 'an earlier ' : ''}${use.holder}`;
   return { reason: 'KeyUsed', message: `${describeKey(holder)} ${cause}; commit a new key` };
 }

@@ -1,5 +1,5 @@
 // The leader's part in the life of a Member's key.
-import { secrets, type Secret } from '../../api/builtin.ts';
+import { secrets } from '../../api/builtin.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { viewStore, type StoreView } from '../../apiserver/admission/store-view.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -19,7 +19,6 @@ import {
   readKeyUse,
 } from './declared-key.ts';
 import {
-  encodeUsedKeys,
   parseUsedKeys,
   updateUsedKeys,
   usedKeysSecretRef,
@@ -113,14 +112,4 @@ export async function revokeAllKeys(
     (keys) => [...declared, ...keys].map(([id, use]) => [id, { ...use, isRevoked: true }] as const),
     signal,
   );
-}
-
-/** For a restore, which ends the membership of all hosts: lets each of their keys admit one new host to the same Member. */
-export function reopenMemberKeys(secret: Secret, formerHostKeys: ReadonlySet<string>): Secret {
-  const { namespace, name } = secret.metadata;
-  if (namespace !== usedKeysSecretRef.namespace || name !== usedKeysSecretRef.name) return secret;
-  const reopened = [...parseUsedKeys(secret)].map(
-    ([id, use]) => [id, formerHostKeys.has(use.peer ?? '') ? { ...use, peer: undefined } : use] as const,
-  );
-  return { ...secret, data: encodeUsedKeys(new Map(reopened)) };
 }

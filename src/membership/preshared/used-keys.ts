@@ -16,7 +16,7 @@ export interface UsedKey {
   readonly peer?: string | undefined;
   /** The peer that the link had before. */
   readonly replaces?: string | undefined;
-  /** A compromised member could read the key. */
+  /** A compromised member could read the key, or a restore could not know whether its member was removed. */
   readonly isRevoked?: true;
 }
 
@@ -95,11 +95,11 @@ function write(
   signal: AbortSignal,
 ): Promise<Secret> {
   if (stored !== undefined) return clusterApi.update(secrets, { ...stored, data }, signal);
+  return clusterApi.create(secrets, buildUsedKeysSecret(data), signal);
+}
+
+export function buildUsedKeysSecret(data: Record<string, string>): Secret {
   // The label keeps the record out of an export, whose manifest would otherwise reset it.
   const metadata = { ...usedKeysSecretRef, labels: { [managedByLabel]: managedByMuster } };
-  return clusterApi.create(
-    secrets,
-    { apiVersion: 'v1', kind: 'Secret', metadata, type: secretType, data },
-    signal,
-  );
+  return { apiVersion: 'v1', kind: 'Secret', metadata, type: secretType, data };
 }

@@ -19,6 +19,7 @@ import { authorityFiles } from '../../../src/daemon/backup/backup-route.ts';
 import { recordOfflineDecisions } from '../../../src/daemon/commands/cluster/record-offline-decisions.ts';
 import { rewriteRestoredMembers } from '../../../src/daemon/commands/cluster/rewrite-restored-members.ts';
 import { resetRestoredObjects } from '../../../src/daemon/commands/cluster/reset-restored-objects.ts';
+import { revokeRestoredAccess } from '../../../src/daemon/commands/cluster/revoke-restored-access.ts';
 import { readKubeconfig } from '../../../src/membership/client/read-kubeconfig.ts';
 import type { ClusterApi } from '../../../src/runtime/cluster-api.ts';
 import { createClusterApi } from '../../../src/runtime/create-cluster-api.ts';
@@ -224,6 +225,7 @@ export class SimWorld implements World {
     const revision = this.raft.committed.revision + 1;
     for (const operation of [
       ...epoch.operations,
+      ...revokeRestoredAccess(entries, [self.name], nowMs).operations,
       ...recordOfflineDecisions({ get: (key) => stored.get(key), logger: this.#logger }, [
         ...rewriteRestoredMembers(entries, self, nowMs),
         ...resetRestoredObjects(entries, backup.label, nowMs),

@@ -45,6 +45,11 @@ export function addDisasterCommands(program: Command, dataDirOption: () => Optio
     .option('--id <backup>', 'the backup to use; default: the newest, unless it is partial')
     .option('--key-file <file>', 'the key of an encrypted backup')
     .addOption(listDigestOption())
+    .option(
+      '--rejoin <members>',
+      'the members that may join again with their pre-shared keys, separated by commas; all other keys of members are revoked',
+      (names: string, earlier: readonly string[] = []) => [...earlier, ...names.split(',')],
+    )
     .action(async (file: string, flags: RestoreFlags) => {
       const { restoreBackup } = await import('./restore.ts');
       await restoreBackup(file, flags);

@@ -1,4 +1,3 @@
-import { secrets } from '../../../api/builtin.ts';
 import {
   describeSuspensionByRestore,
   suspendedByRestoreCondition,
@@ -28,9 +27,7 @@ import { storagePrefix } from '../../../apiserver/registry/storage-key.ts';
 import { decodeStoredJson } from '../../../apiserver/schema/decode-json.ts';
 import type { BackupHeader } from '../../../backup/backup-index.ts';
 import { buildStatusAfterRestore } from '../../../backup/plan-schedule.ts';
-import { decodePeer, peersPrefix } from '../../../consensus/membership/peer-entry.ts';
 import type { StoredEntry, WriteOperation } from '../../../consensus/store/store.ts';
-import { reopenMemberKeys } from '../../../membership/preshared/member-key.ts';
 import { abandonOperations, abandonRestores } from './abandon-work.ts';
 import { createObjectRewriter } from './create-object-rewriter.ts';
 
@@ -44,10 +41,7 @@ export function resetRestoredObjects(
   const restores = entries.filter(({ key }) =>
     key.startsWith(storagePrefix(musterGroup, backupRestores.plural)),
   );
-  const peers = entries.filter(({ key }) => key.startsWith(peersPrefix));
-  const hostKeys = new Set(peers.map(({ value }) => decodePeer(value).publicKeySha256));
   return [
-    ...revise(secrets, (secret) => reopenMemberKeys(secret, hostKeys)),
     ...revise(backupSchedules, (schedule) =>
       suspend({ ...schedule, status: buildStatusAfterRestore(schedule, label) }),
     ),

@@ -38,9 +38,12 @@ import { prepareMember, type PrepareFlags } from '../prepare.ts';
 import { recordOfflineDecisions } from './record-offline-decisions.ts';
 import { rewriteRestoredMembers } from './rewrite-restored-members.ts';
 import { resetRestoredObjects } from './reset-restored-objects.ts';
+import { listMemberNames, revokeRestoredAccess } from './revoke-restored-access.ts';
 
 export interface RestoreFlags extends BackupChoice, PrepareFlags {
   readonly name: string;
+  /** The members whose pre-shared keys stay valid. */
+  readonly rejoin?: readonly string[];
 }
 
 /** Restores a cluster from a backup onto one host, with a new cluster epoch. The other hosts then join with tokens. */
@@ -49,6 +52,7 @@ export async function restoreBackup(place: string, flags: RestoreFlags): Promise
   const problem = findNameProblem(flags.name);
   if (problem !== undefined) throw new OperatorError(problem);
   const { store, label } = await readStore(place, flags);
+  checkRejoining(store, flags);
   await prepareMember(flags, { mayHoldInstances: true }, async (dataDir) => {
     try {
       await restore(dataDir, store, flags, label);
@@ -70,6 +74,15 @@ function checkAddress(address: string): void {
   } catch (cause) {
     throw new OperatorError('--address must be HOST:PORT; the usual port is 8443', { cause });
   }
+}
+
+function checkRejoining({ entries }: ReadBackup, { rejoin = [] }: RestoreFlags): void {
+  const known = listMemberNames(entries);
+  const unknown = rejoin.find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw new OperatorError(
+      `--rejoin: the backup has no member "${unknown}"; its members are ${known.join(', ')}`,
+    );
 }
 
 async function readStore(
@@ -107,7 +120,7 @@ async function readArchive(
 async function restore(
   dataDir: DataDir,
   { manifest, entries, files }: ReadBackup,
-  { name, address, listen }: RestoreFlags,
+  { name, address, listen, rejoin = [] }: RestoreFlags,
   label: BackupHeader | undefined,
 ): Promise<void> {
   const authority = {
@@ -125,6 +138,7 @@ async function restore(
     `restoring cluster ${manifest.clusterId} as of ${manifest.createdAt}, ${entries.length} entries`,
   );
 
+  const access = revokeRestoredAccess(entries, [name, ...rejoin], nowMs);
   const helperPath = findReleasePaths().helper;
   const draft = path.join(dataDir.root, 'dqlite.restoring');
   await rm(draft, { recursive: true, force: true });
@@ -140,6 +154,7 @@ async function restore(
     const plan = planRecoveryEpoch(stored, { reason: 'restored', peers: [self], nowMs });
     await beginNewHistory([
       ...plan.operations,
+      ...access.operations,
       ...recordOfflineDecisions({ get: find, logger }, [
         ...rewriteRestoredMembers(entries, self, nowMs),
         ...resetRestoredObjects(entries, label, nowMs),
@@ -166,8 +181,12 @@ async function restore(
     `the cluster restarts from ${name}, in epoch ${epoch}; the previous members can neither vote nor serve in it`,
   );
   printProgress(
-    `start it as a service with "muster init --data-dir ${dataDir.root}"; then join other hosts with tokens or their pre-shared keys`,
+    `start it as a service with "muster init --data-dir ${dataDir.root}"; then join other hosts with new tokens, or with their pre-shared keys if --rejoin names them`,
   );
+  if (access.revoked.length > 0)
+    printProgress(
+      `the pre-shared keys of ${access.revoked.join(', ')} are revoked, because those members may have been removed since; give them new keys, or restore into an empty directory with "--rejoin NAME,..."`,
+    );
   if (entries.some(({ key }) => key.startsWith(storagePrefix(musterGroup, gitRepositories.plural))))
     printProgress(
       'its Git repositories are suspended; when the hosts and disks are back, list them with "muster git list -A", and run "muster git resume NAME" for each',

@@ -4,7 +4,6 @@ import { secrets } from '../../../../src/api/builtin.ts';
 import type { ClusterLink } from '../../../../src/api/generated/cluster-link.ts';
 import { clusterLinks } from '../../../../src/api/generated/resources.ts';
 import { findLinkClaimProblem } from '../../../../src/membership/preshared/link-key.ts';
-import { reopenMemberKeys } from '../../../../src/membership/preshared/member-key.ts';
 import {
   claimKey,
   encodeUsedKeys,
@@ -41,14 +40,6 @@ describe('membership: the record of used pre-shared keys', () => {
     const stored = await clusterApi.get(secrets, usedKeysSecretRef);
     assert.deepEqual(parseUsedKeys(stored), new Map(all));
     assert(JSON.stringify(stored).length < 2 ** 20);
-  });
-
-  it('reopens only the keys of the hosts that were members in a backup', () => {
-    const use = (peer: string): UsedKey => ({ holder: 'Member n2', uid: '1', peer });
-    const data = encodeUsedKeys(new Map(['active', 'removed'].map((peer) => [peer, use(peer)])));
-    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: usedKeysSecretRef, data } as const;
-    const after = parseUsedKeys(reopenMemberKeys(secret, new Set(['active'])));
-    assert.deepEqual([after.get('active')?.peer, after.get('removed')?.peer], [undefined, 'removed']);
   });
 });
 
