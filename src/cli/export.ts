@@ -1,8 +1,6 @@
-import { open, rm } from 'node:fs/promises';
 import { formatAge } from '../api/formats/human-age.ts';
 import { systemClock } from '../base/clock.ts';
 import { repeat } from '../base/repeat.ts';
-import { renameDurably } from '../base/replace-file.ts';
 import { systemCodeOf } from '../base/system-code-of.ts';
 import { exportArchive, type ExportRequest } from '../export/export-archive.ts';
 import { sendStreamingRequest } from '../runtime/send-streaming-request.ts';
@@ -12,21 +10,20 @@ import { openExport } from './import/open-export.ts';
 import { findScratchDirectory } from './import/scratch-file.ts';
 import { reportVolumes, requireWithVolumesFeature } from './instance/shared/attached-volumes.ts';
 import { getInstance } from './instance/shared/instance-access.ts';
-import { resolveOutputFile } from './shared/output-file.ts';
+import { chooseOutputFile, openDraft } from './shared/output-file.ts';
 import { openQuietProgress } from './shared/progress-line.ts';
-import { removeOnSignal } from './shared/remove-on-signal.ts';
 import { getVolume, type TargetFlags } from './volume/volume-access.ts';
 
 export async function exportInstance(
   connection: ClusterConnection,
   name: string,
-  target = `${name}.tar`,
+  target: string | undefined,
   {
     instanceOnly = false,
     withVolumes = false,
   }: { readonly instanceOnly?: boolean; readonly withVolumes?: boolean },
 ): Promise<void> {
-  const file = await resolveOutputFile(target);
+  const file = await chooseOutputFile(target, `${name}.tar`);
   const instance = await getInstance(connection, name);
   if (withVolumes) await requireWithVolumesFeature(connection, 'export');
   else
@@ -46,14 +43,13 @@ export async function exportVolume(
   connection: ClusterConnection,
   pool: string,
   name: string,
-  target = `${name}.tar`,
+  target: string | undefined,
   { volumeOnly = false, ...flags }: TargetFlags & { readonly volumeOnly?: boolean },
 ): Promise<void> {
   const { metadata } = await getVolume(connection, pool, name, flags);
   const of = { kind: 'StorageVolume', name: metadata.name } as const;
-  await download(connection, { of, withSnapshots: !volumeOnly }, await resolveOutputFile(target)).catch(
-    rethrowAsUsageError,
-  );
+  const file = await chooseOutputFile(target, `${name}.tar`);
+  await download(connection, { of, withSnapshots: !volumeOnly }, file).catch(rethrowAsUsageError);
 }
 
 /** The file appears only when it is complete. */
@@ -65,10 +61,8 @@ async function download(
   const { endpoint, signal } = connection;
   const { of, withSnapshots, withVolumes } = order;
   const query = `snapshots=${String(withSnapshots)}${withVolumes === true ? '&volumes=true' : ''}`;
-  const draft = `${target}.part`;
-  using _draft = removeOnSignal(draft);
   try {
-    await using file = await open(draft, 'w', 0o600);
+    await using draft = await openDraft(target);
     using progress = openQuietProgress();
     const path = await findSubresource(connection, of, 'export');
     const content: AsyncIterable<Buffer> =
@@ -84,14 +78,12 @@ async function download(
     };
     using _timer = { [Symbol.dispose]: repeat(systemClock, () => 1_000, showPacking) };
     for await (const chunk of content) {
-      await file.appendFile(chunk);
+      await draft.handle.appendFile(chunk);
       receivedMs = performance.now();
       progress.show(`Downloading: ${Math.floor((sizeBytes += chunk.length) / 1024 ** 2)} MiB`);
     }
-    await file.sync();
-    await renameDurably(draft, target);
+    await draft.commit();
   } catch (cause) {
-    await rm(draft, { force: true });
     throw systemCodeOf(cause) === 'ECONNRESET'
       ? new Error(`the export of ${of.name} was interrupted; the member's log shows why`)
       : cause;

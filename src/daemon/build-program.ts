@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { findNameProblem } from '../api/cluster/member-name.ts';
+import { printSecret } from '../base/print-secret.ts';
 import { isJsonObject, parseJson } from '../base/json-object.ts';
 import type { LogLevel } from '../base/logger.ts';
 import { findSetupProblem } from '../base/npm-release.ts';
@@ -254,7 +255,7 @@ async function join(given: JoinCommandFlags, command: Command): Promise<void> {
   if (command.getOptionValueSource('wait') === 'cli') command.error('error: --wait is only for --key-file');
   const flags = { ...given, token: await chooseToken(given, command) };
   if (flags.showToken === true) {
-    console.log(flags.token);
+    printSecret(`${flags.token}\n`);
     return;
   }
   const { joinMember, printMemberConfigKeys } = await import('./commands/join.ts');

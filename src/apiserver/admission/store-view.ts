@@ -25,7 +25,7 @@ export const decodeEntryCached = memoize(({ value }: StoredEntry) => decodeStore
 const sharedPrefixes = [namespacePrefix, prefixOf(clusters), prefixOf(profiles)];
 
 /** Returns a view of this member's store, optionally as it would be after `write`. */
-export function viewStore(store: StoreReader, write?: Write): StoreView {
+export function viewStore(store: Pick<StoreReader, 'get' | 'range'>, write?: Write): StoreView {
   const known = new Map<string, unknown>(write && [[storageKey(write.prefix, write.place), write.object]]);
   function read(key: string): unknown {
     const entry = known.has(key) ? undefined : store.get(key);

@@ -7,6 +7,7 @@ import type { Identity } from '../../api/generated/identity.ts';
 import { clusters, identities, members } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
 import { resourcePath } from '../../api/resource.ts';
+import { printSecret } from '../../base/print-secret.ts';
 import { systemClock } from '../../base/clock.ts';
 import { fetchTrustedCaBundle } from '../../membership/client/fetch-authorities.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
@@ -45,7 +46,7 @@ export async function addIdentity(name: string, flags: AddFlags): Promise<void> 
     try {
       const issued = await issueCertificate(connection, name, { publicKey, expirationSeconds });
       const keyPem = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
-      process.stdout.write(await describeLogin(connection, name, issued.status.certificate, keyPem));
+      printSecret(await describeLogin(connection, name, issued.status.certificate, keyPem));
       console.error(`${name} can log in with this kubeconfig until ${issued.status.expirationTimestamp}.`);
     } catch (error) {
       // Delete the new Identity: without a certificate it is useless, and would block the next attempt.

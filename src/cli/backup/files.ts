@@ -1,7 +1,6 @@
 import { lstat, mkdtemp, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
 import { humanizeBytes } from '../../api/formats/quantity.ts';
 import { extractTree } from '../../backup/files/extract-tree.ts';
 import { listDirectory, type ListedFile } from '../../backup/files/list-directory.ts';
@@ -96,9 +95,7 @@ export async function pullFile(
   const found = await lstat(local).catch(() => undefined);
   if (target === '-' || found?.isFile() === false) {
     const write = (entry: Entry): Promise<void> =>
-      target === '-'
-        ? pipeline(readWithHolesFilled(entry), process.stdout, { end: false })
-        : savePulledFile(Readable.from(readWithHolesFilled(entry)), local, entry.mode);
+      savePulledFile(Readable.from(readWithHolesFilled(entry)), target === '-' ? target : local, entry.mode);
     return withBackupDiskFiles(from, (disk) => readFile(disk, name, write), new AbortController().signal);
   }
   return pullThroughDraft(from, name, local);

@@ -3,6 +3,7 @@ import { members } from '../../api/generated/resources.ts';
 import { encodeJoinToken, JoinTokenError } from '../../api/formats/join-token.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { systemNamespace } from '../../api/names.ts';
+import { printSecret } from '../../base/print-secret.ts';
 import { systemClock } from '../../base/clock.ts';
 import { fetchSigningAuthority } from '../../membership/client/fetch-authorities.ts';
 import { issueJoinToken } from '../../membership/client/issue-join-token.ts';
@@ -35,7 +36,7 @@ export async function printNewJoinToken(
     console.error(
       `Member ${name} join token (${flags.witness === true ? 'for a witness, ' : ''}single use, ${expiry}):`,
     );
-  process.stdout.write(`${encodeJoinToken(token)}\n`);
+  printSecret(`${encodeJoinToken(token)}\n`);
 }
 
 /** The view of a token for users. The Secret itself is not shown, because it holds the token's hash. */

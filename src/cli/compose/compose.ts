@@ -6,6 +6,7 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import { instances, instanceSets } from '../../api/generated/resources.ts';
 import { buildReplica, nameReplica } from '../../api/instance/instance-set.ts';
+import { makeOutputPrivate } from '../../base/print-secret.ts';
 import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { parseDocument } from '../../documents/parse-yaml.ts';
 import { readBytes, readTextFile } from '../../documents/read-text.ts';
@@ -48,6 +49,7 @@ export async function printComposeAsManifests(
     namespace,
     placement: target === undefined ? undefined : readTarget(target),
   });
+  if (objects.some(({ kind }) => kind === secrets.kind)) makeOutputPrivate();
   process.stdout.write(objects.map(formatYaml).join('---\n'));
   const created = [
     ...objects.filter((object): object is Instance => object.kind === instances.kind),

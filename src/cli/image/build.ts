@@ -1,6 +1,6 @@
 import { systemClock } from '../../base/clock.ts';
 import { buildDebianImage } from './build-debian.ts';
-import { resolveOutputFile } from '../shared/output-file.ts';
+import { chooseOutputFile } from '../shared/output-file.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
 interface BuildFlags {
@@ -24,7 +24,7 @@ export async function buildImage(
   if (release === undefined)
     throw new UsageError(`"${system}" cannot be built: use debian/12, debian/13 or debian/SUITE`);
   const isMachine = flags.vm === true;
-  const file = await resolveOutputFile(given ?? `debian-${release}.${isMachine ? 'qcow2' : 'tar.gz'}`);
+  const file = await chooseOutputFile(given, `debian-${release}.${isMachine ? 'qcow2' : 'tar.gz'}`);
   const image = {
     suite: suites.get(release) ?? release,
     packages: flags.package,

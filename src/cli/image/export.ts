@@ -1,12 +1,10 @@
 import { createHash } from 'node:crypto';
-import { open, rename, rm } from 'node:fs/promises';
 import { images } from '../../api/generated/resources.ts';
 import { resourcePath } from '../../api/resource.ts';
 import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { getImage } from './image-access.ts';
-import { resolveOutputFile } from '../shared/output-file.ts';
-import { removeOnSignal } from '../shared/remove-on-signal.ts';
+import { chooseOutputFile, openDraft, type Draft } from '../shared/output-file.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
 /** Writes the image as it was imported: one file, or its metadata and its root file system. Both are checked by the digest. */
@@ -22,20 +20,19 @@ export async function exportImage(
     status: { digest, metadataBytes } = {},
   } = await getImage(connection, word);
   if (digest === undefined) throw new UsageError(`image "${name}" has no content yet`);
-  const named = given ?? `${name}.image`;
-  const target = await resolveOutputFile(named);
-  const meta = metadataBytes === undefined ? undefined : await resolveOutputFile(`${named}.meta`);
+  const chosen = `${name}.image`;
+  const target = await chooseOutputFile(given, chosen);
+  const meta =
+    metadataBytes === undefined ? undefined : await chooseOutputFile(undefined, `${given ?? chosen}.meta`);
+  await using metadata = meta === undefined ? undefined : await openDraft(meta);
+  await using rest = await openDraft(target);
+  const path = `${resourcePath(images, { name, namespace })}/content?anyMember=true`;
+  const content = await sendStreamingRequest(endpoint, { method: 'GET', path }, signal);
+  if ((await writeParts(content, { metadata, rest }, metadataBytes)) !== digest)
+    throw new Error(`image "${name}" arrived with another digest; it may have been updated, try again`);
+  await metadata?.commit();
+  await rest.commit();
   const files = meta === undefined ? [target] : [meta, target];
-  using _drafts = removeOnSignal(...files.map((file) => `${file}.part`));
-  try {
-    const path = `${resourcePath(images, { name, namespace })}/content?anyMember=true`;
-    const content = await sendStreamingRequest(endpoint, { method: 'GET', path }, signal);
-    if ((await writeParts(content, { target, meta }, metadataBytes)) !== digest)
-      throw new Error(`image "${name}" arrived with another digest; it may have been updated, try again`);
-    for (const file of files) await rename(`${file}.part`, file);
-  } finally {
-    for (const file of files) await rm(`${file}.part`, { force: true });
-  }
   const vm = spec.type === 'virtual-machine' ? ' --vm' : '';
   console.error(`image "${name}" exported; to import it: muster image import ${files.join(' ')}${vm}`);
 }
@@ -43,19 +40,17 @@ export async function exportImage(
 /** Returns the digest of what was written. */
 async function writeParts(
   content: AsyncIterable<Buffer>,
-  { target, meta }: { readonly target: string; readonly meta: string | undefined },
+  { metadata, rest }: { readonly metadata: Draft | undefined; readonly rest: Draft },
   metadataBytes = 0,
 ): Promise<string> {
-  await using metadata = meta === undefined ? undefined : await open(`${meta}.part`, 'w', 0o600);
-  await using rest = await open(`${target}.part`, 'w', 0o600);
   const hash = createHash('sha256');
   let leftBytes = metadataBytes;
   for await (const chunk of content) {
     hash.update(chunk);
     const head = chunk.subarray(0, leftBytes);
     leftBytes -= head.length;
-    if (head.length > 0) await metadata?.writeFile(head);
-    await rest.writeFile(chunk.subarray(head.length));
+    if (head.length > 0) await metadata?.handle.writeFile(head);
+    await rest.handle.writeFile(chunk.subarray(head.length));
   }
   return `sha256:${hash.digest('hex')}`;
 }

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { decodeJoinToken } from '../../api/formats/join-token.ts';
+import { printSecret } from '../../base/print-secret.ts';
 import { systemClock } from '../../base/clock.ts';
 import { refuseLockedDataDir } from '../../base/encryption/explain-lock.ts';
 import { findNonRootUserProblem } from '../../base/find-non-root-user-problem.ts';
@@ -157,7 +158,7 @@ async function readPreseed(flags: InitFlags): Promise<Preseed> {
       ),
   });
   if (await asker.yesNo('Would you like a YAML preseed with these answers to be printed?', false)) {
-    process.stdout.write(formatPreseed(answers));
+    printSecret(formatPreseed(answers));
   }
   return answers;
 }

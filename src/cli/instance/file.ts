@@ -177,10 +177,6 @@ async function pullFile(
     answer.destroy();
     throw new UsageError(`${remote.path} is a directory; pass --recursive to pull it`);
   }
-  if (target === '-') {
-    await pipeline(answer, process.stdout, { end: false });
-    return;
-  }
   if (flags.createDirs === true) await makeDirectory(path.dirname(target));
   await savePulledFile(answer, target, parseInt(String(answer.headers['muster-file-mode']), 8));
 }

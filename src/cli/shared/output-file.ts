@@ -38,6 +38,15 @@ export async function resolveOutputFile(target: string): Promise<string> {
   return target;
 }
 
+/** Returns the target of the typed name, or else of one that the command has chosen, which may not be a link. */
+export async function chooseOutputFile(typed: string | undefined, chosen: string): Promise<string> {
+  if (typed !== undefined) return resolveOutputFile(typed);
+  if ((await lstat(chosen).catch(() => undefined))?.isSymbolicLink() === true)
+    throw new UsageError(`${chosen} is a symbolic link; remove it, or specify a file name`);
+  await resolveOutputFile(chosen);
+  return chosen;
+}
+
 /** Creates the draft exclusively, under a name that cannot be guessed. */
 export async function openDraft(target: string, mode = privateMode): Promise<Draft> {
   const path = join(dirname(target), `muster-${randomBytes(4).toString('hex')}.part`);

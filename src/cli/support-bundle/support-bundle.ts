@@ -1,11 +1,12 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { open, writeFile } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { hostname, machine, release } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
+import { chooseOutputFile, openDraft } from '../shared/output-file.ts';
 import { systemClock } from '../../base/clock.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { readVersion } from '../../base/release-root.ts';
@@ -28,7 +29,10 @@ export async function writeSupportBundle(
   flags: GlobalFlags & { readonly dataDir: string },
 ): Promise<void> {
   const nowMs = systemClock.now();
-  const file = given ?? `muster-support-${formatTimestamp(nowMs).replaceAll(/[-:]/g, '')}.tar`;
+  const file = await chooseOutputFile(
+    given,
+    `muster-support-${formatTimestamp(nowMs).replaceAll(/[-:]/g, '')}.tar`,
+  );
   const gathered: RawBundleContent = { files: new Map(), problems: [], kept: [hostname()], withheld: [] };
   const { files, problems } = gathered;
   const note = (what: string) => (error: unknown) => void problems.push(`${what}: ${describeError(error)}`);
@@ -56,7 +60,9 @@ export async function writeSupportBundle(
   );
   if (log !== undefined) texts.push(['musterd.log', redactLog(log, scrub)]);
   const named = texts.map(([name, text]) => [`muster-support/${name}`, text] as const);
-  await writeFile(file, packTexts(named, nowMs), { mode: 0o600 });
+  await using draft = await openDraft(file);
+  await draft.handle.writeFile(packTexts(named, nowMs));
+  await draft.commit();
   for (const problem of problems) console.error(`skipped: ${problem}`);
   console.log(
     `wrote ${file} with ${texts.length} files. It contains names and addresses: review it before you share it.`,

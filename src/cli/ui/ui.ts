@@ -3,7 +3,9 @@ import { spawn } from 'node:child_process';
 import { TLSSocket } from 'node:tls';
 import { webPaths, type SignInCode } from '../../api/access/web-session.ts';
 import { defaultNamespace } from '../../api/names.ts';
+import { printSecret } from '../../base/print-secret.ts';
 import { systemClock } from '../../base/clock.ts';
+import { sanitizeLine } from '../../base/sanitize-line.ts';
 import { openApiConnection } from '../../runtime/api-connection.ts';
 import { readText } from '../../runtime/request.ts';
 import { apiErrorFromResponse, unreachableError } from '../../runtime/to-api-error.ts';
@@ -47,8 +49,8 @@ async function forward({ kubeconfig, open, ip = false, port = '0' }: UiFlags): P
   if (user === undefined) throw new UsageError('the cluster rejected the credentials in this kubeconfig');
   const loopback = undo.use(await listenOnLoopback(Number(port)));
   const reportLink = (link: string): void =>
-    console.log(
-      `Single-use link that signs in as ${user.name}, valid until Ctrl-C: ${withNamespace(link, namespace)}`,
+    printSecret(
+      `Single-use link that signs in as ${sanitizeLine(user.name)}, valid until Ctrl-C: ${withNamespace(link, namespace)}\n`,
     );
   // Every local user can see the link in the browser's arguments, so the code alone is not enough.
   const forwarder = new Forwarder({ ways, port: loopback.port, isByIp: ip, isOwnUser, reportLink });
@@ -88,7 +90,6 @@ async function printLink({ endpoint, namespace, signal }: ClusterConnection): Pr
   console.error(
     `If the browser warns, compare the SHA-256 fingerprint that it shows with\n${fingerprint256}`,
   );
-  console.log(
-    withNamespace(`${endpoint.server.replace(/\/$/, '')}${webPaths.login}#code=${code}`, namespace),
-  );
+  const link = `${endpoint.server.replace(/\/$/, '')}${webPaths.login}#code=${code}`;
+  printSecret(`${withNamespace(link, namespace)}\n`);
 }

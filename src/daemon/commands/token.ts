@@ -1,5 +1,6 @@
 import { isApiError } from '../../api/api-error.ts';
 import { encodeJoinToken } from '../../api/formats/join-token.ts';
+import { printSecret } from '../../base/print-secret.ts';
 import { systemClock } from '../../base/clock.ts';
 import { createClusterApi } from '../../runtime/create-cluster-api.ts';
 import { fetchSigningAuthority } from '../../membership/client/fetch-authorities.ts';
@@ -19,7 +20,7 @@ export async function printToken(directory: string, name: string): Promise<void>
     const signal = AbortSignal.timeout(30_000);
     const caPem = await fetchSigningAuthority(endpoint, systemClock, signal);
     const token = await issueJoinToken({ clusterApi, caPem, clock: systemClock }, name, signal);
-    process.stdout.write(`${encodeJoinToken(token)}\n`);
+    printSecret(`${encodeJoinToken(token)}\n`);
   } catch (error) {
     if (isApiError(error)) throw new OperatorError('cannot create a token', { cause: error });
     throw error;

@@ -1,10 +1,20 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { takeBackup } from '../../../src/cli/backup/store-backup.ts';
-import { resolveOutputFile } from '../../../src/cli/shared/output-file.ts';
+import { chooseOutputFile, openDraft, resolveOutputFile } from '../../../src/cli/shared/output-file.ts';
 
 describe('cli/shared/output-file', () => {
   let directory = '';
@@ -35,6 +45,27 @@ describe('cli/shared/output-file', () => {
   ] as const) {
     it(`refuses ${name}`, () => assert.rejects(resolveOutputFile(at(name)), message));
   }
+
+  it('follows a link only if the user has typed its name', async () => {
+    assert.equal(await chooseOutputFile(at('link'), at('new')), at('file'));
+    assert.equal(await chooseOutputFile(undefined, at('new')), at('new'));
+    await assert.rejects(chooseOutputFile(undefined, at('link')), /link is a symbolic link; remove it/);
+  });
+
+  it('writes a private file through no link, not even one that appears meanwhile', async () => {
+    symlinkSync('file', at('late.part'));
+    await using draft = await openDraft(at('late'));
+    symlinkSync('file', at('late'));
+    await draft.handle.writeFile('new');
+    await draft.commit();
+    assert.deepEqual([readFileSync(at('file'), 'utf8'), readFileSync(at('late'), 'utf8')], ['old', 'new']);
+    assert.equal(lstatSync(at('late')).mode & 0o777, 0o600);
+  });
+
+  it('removes a draft that was not committed', async () => {
+    await (await openDraft(at('directory/new')))[Symbol.asyncDispose]();
+    assert.deepEqual(readdirSync(at('directory')), []);
+  });
 
   it('refuses standard output', () => assert.rejects(resolveOutputFile('-'), /standard output/));
 

@@ -4,6 +4,7 @@ import type { ClusterLink } from '../../../api/generated/cluster-link.ts';
 import { clusterLinks } from '../../../api/generated/resources.ts';
 import { buildLinkTokenSecret, readLinkTokenSecret } from '../../../api/link/link-secrets.ts';
 import { linkTokenSecretName } from '../../../api/link/link.ts';
+import { printSecret } from '../../../base/print-secret.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { decodeLinkToken } from '../../../membership/client/link-token.ts';
 import { confirm } from '../../shared/ask.ts';
@@ -75,7 +76,7 @@ async function printToken(connection: ClusterConnection, name: string, flags: Cr
       `Link ${name} is pending. In the other cluster, run "muster cluster link create NAME${more} --token TOKEN" with this token:`,
     );
   }
-  console.log(token);
+  printSecret(`${token}\n`);
 }
 
 async function takeToken(connection: ClusterConnection, link: ClusterLink, token: string): Promise<void> {

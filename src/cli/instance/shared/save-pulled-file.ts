@@ -1,32 +1,39 @@
-import { randomBytes } from 'node:crypto';
-import { createWriteStream } from 'node:fs';
-import { lstat, open, rename, rm } from 'node:fs/promises';
-import path from 'node:path';
+import { constants, lstat, open, writeFile } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { makeOutputPrivate } from '../../../base/print-secret.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import { removeOnSignal } from '../../shared/remove-on-signal.ts';
+import { openDraft } from '../../shared/output-file.ts';
 
 const ownOutput = /^\/dev\/(?:stdout|stderr|fd\/\d+)$/;
 
-/** Replaces an existing file only with a complete one. Devices and pipes are written to, not replaced. */
+/**
+ * Replaces an existing file only with a complete one. Devices and pipes are written to, not replaced, and `-` is standard
+ * output. A file that others may not read in the instance stays private.
+ */
 export async function savePulledFile(content: Readable, target: string, mode: number): Promise<void> {
-  const found = await lstat(target).catch(() => undefined);
-  // The symlink may be from a tree that was pulled earlier, so an instance may have chosen its target.
-  if (found?.isSymbolicLink() === true && !ownOutput.test(target)) {
-    content.destroy();
-    throw new UsageError(`${target} is a symbolic link; remove it, or name its target`);
+  using _ = { [Symbol.dispose]: () => void content.destroy() };
+  const isPrivate = (mode & 0o004) === 0;
+  if (target === '-') {
+    if (isPrivate) makeOutputPrivate();
+    return await pipeline(content, process.stdout, { end: false });
   }
-  if (found?.isFile() === false) return pipeline(content, createWriteStream(target));
-  const draft = path.join(path.dirname(target), `muster-${randomBytes(4).toString('hex')}.part`);
-  using _draft = removeOnSignal(draft);
+  const found = await lstat(target).catch(() => undefined);
+  const isOwnOutput = ownOutput.test(target);
+  // The symlink may be from a tree that was pulled earlier, so an instance may have chosen its target.
+  if (found?.isSymbolicLink() === true && !isOwnOutput)
+    throw new UsageError(`${target} is a symbolic link; remove it, or name its target`);
+  if (found?.isFile() === false) {
+    const flags = constants.O_WRONLY | (isOwnOutput ? constants.O_TRUNC : constants.O_NOFOLLOW);
+    await using special = await open(target, flags);
+    if (isPrivate) makeOutputPrivate(special.fd);
+    return await writeFile(special, content);
+  }
   try {
-    const file = await open(draft, 'wx', mode & 0o777);
-    await pipeline(content, file.createWriteStream());
-    await rename(draft, target);
+    await using draft = await openDraft(target, mode & 0o777);
+    await writeFile(draft.handle, content);
+    await draft.commit();
   } catch (cause) {
-    content.destroy();
-    await rm(draft, { force: true });
     throw new Error(`${target} was not written`, { cause });
   }
 }
