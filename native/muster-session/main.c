@@ -13,6 +13,9 @@
  * No byte passes through muster-exec, and a slow reader blocks only the program that it reads from. The program itself
  * gets pipes or a terminal, never one of our sockets, so nothing that it does to them reaches musterd.
  *
+ * The program's variables come on standard input, because every user of the host can read our arguments. Each is NAME=VALUE and
+ * a NUL. An empty one stands for those in the file of --env-file, and later ones win.
+ *
  * With --console, the streams are the container's console, for one session at a time. With --port, they are a connection to
  * that TCP port on its loopback, without standard error. With --files, the arguments are an operation of `files.h`, and the
  * exit code is an errno.
@@ -72,7 +75,7 @@ static long read_number(const char *text, long most)
 	exit(EXIT_FAILURE);
 }
 
-enum { CONTAINERS = 1, CONTAINER, COLUMNS, ROWS, USER, GROUP, DIRECTORY, ENVIRONMENT, ENVIRONMENT_FILE, CONSOLE, PORT, FILES, ROOTFS, FIRST_ID, ID_COUNT };
+enum { CONTAINERS = 1, CONTAINER, COLUMNS, ROWS, USER, GROUP, DIRECTORY, ENVIRONMENT_FILE, CONSOLE, PORT, FILES, ROOTFS, FIRST_ID, ID_COUNT };
 
 static const struct option options[] = {
 	{"containers", required_argument, NULL, CONTAINERS},
@@ -82,7 +85,6 @@ static const struct option options[] = {
 	{"user", required_argument, NULL, USER},
 	{"group", required_argument, NULL, GROUP},
 	{"directory", required_argument, NULL, DIRECTORY},
-	{"env", required_argument, NULL, ENVIRONMENT},
 	{"env-file", required_argument, NULL, ENVIRONMENT_FILE},
 	{"console", no_argument, NULL, CONSOLE},
 	{"port", required_argument, NULL, PORT},
@@ -103,28 +105,37 @@ static void add_variable(struct request *request, size_t *count, char *variable)
 	request->environment[*count] = NULL;
 }
 
-/* Each variable ends with a NUL. The file is missing until musterd has resolved them. */
-static void read_variables(struct request *request, size_t *count, const char *path)
+/* Reads up to an empty variable, or to the end. */
+static void read_variables(struct request *request, size_t *count, FILE *file)
 {
-	FILE *file = fopen(path, "re");
 	char *variable = NULL;
-	if (file == NULL && errno == ENOENT)
-		return;
-	if (file == NULL) {
+	for (size_t size = 0; getdelim(&variable, &size, '\0', file) > 1; variable = NULL, size = 0)
+		add_variable(request, count, variable);
+	free(variable);
+}
+
+/* The file is missing until musterd has resolved its variables. */
+static void read_environment(struct request *request, const char *path)
+{
+	size_t count = 0;
+	FILE *file = path == NULL ? NULL : fopen(path, "re");
+	if (path != NULL && file == NULL && errno != ENOENT) {
 		perror(path);
 		exit(EXIT_FAILURE);
 	}
-	for (size_t size = 0; getdelim(&variable, &size, '\0', file) > 0; variable = NULL, size = 0)
-		add_variable(request, count, variable);
-	free(variable);
-	fclose(file);
+	read_variables(request, &count, stdin);
+	if (file != NULL) {
+		read_variables(request, &count, file);
+		fclose(file);
+	}
+	read_variables(request, &count, stdin);
 }
 
 /* Leaves `optind` at the first argument that is no option. */
 static void read_options(int count, char **words, struct request *request)
 {
 	int option;
-	size_t variables = 0;
+	const char *environment_file = NULL;
 	request->environment = calloc(1, sizeof *request->environment);
 	if (request->environment == NULL)
 		exit(EXIT_FAILURE);
@@ -152,11 +163,8 @@ static void read_options(int count, char **words, struct request *request)
 		case DIRECTORY:
 			request->directory = optarg;
 			break;
-		case ENVIRONMENT:
-			add_variable(request, &variables, optarg);
-			break;
 		case ENVIRONMENT_FILE:
-			read_variables(request, &variables, optarg);
+			environment_file = optarg;
 			break;
 		case CONSOLE:
 			request->is_console = true;
@@ -180,6 +188,7 @@ static void read_options(int count, char **words, struct request *request)
 			exit(EXIT_FAILURE);
 		}
 	}
+	read_environment(request, environment_file);
 }
 
 /*

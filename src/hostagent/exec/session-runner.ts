@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readOnce } from '../../base/read-once.ts';
 import { findReleaseRoot } from '../../base/release-root.ts';
 import type { CommandRunner } from './command.ts';
-import { hostErrorFrom } from './host-error.ts';
+import { HostError, hostErrorFrom } from './host-error.ts';
 import type { Session, SessionCommand, SessionRunner, TerminalSize } from './session.ts';
 
 const program = join(findReleaseRoot(import.meta.url), 'build', 'muster-session');
@@ -31,6 +31,7 @@ export function createSessionRunner(commands: CommandRunner, socketPath: string)
   return {
     async open(command, signal) {
       signal.throwIfAborted();
+      const input = { kind: 'text', text: formatVariables(command) } as const;
       await listen();
       const id = (lastId = (lastId + 1) >>> 0);
       const found: Socket[] = [];
@@ -43,7 +44,7 @@ export function createSessionRunner(commands: CommandRunner, socketPath: string)
       });
       const args = [...describeOptions(command), socketPath, `${id}`, '--', ...command.words];
       const exitCode = commands
-        .run({ program, args, timeoutMs: Infinity, isSession: true }, signal)
+        .run({ program, args, input, timeoutMs: Infinity, isSession: true }, signal)
         .then(Number);
       const cut = (): void => {
         for (const socket of found) socket.destroy();
@@ -66,7 +67,6 @@ export function createSessionRunner(commands: CommandRunner, socketPath: string)
 
 function describeOptions({
   terminal,
-  environment,
   environmentFile,
   directory,
   container,
@@ -77,10 +77,7 @@ function describeOptions({
 }: SessionCommand): readonly string[] {
   return [
     ...(terminal === undefined ? [] : [`--columns=${terminal.columns}`, `--rows=${terminal.rows}`]),
-    ...describeVariables(environment),
-    ...(environmentFile === undefined
-      ? []
-      : [`--env-file=${environmentFile.path}`, ...describeVariables(environmentFile.overrides)]),
+    ...(environmentFile === undefined ? [] : [`--env-file=${environmentFile.path}`]),
     ...(directory === undefined ? [] : [`--directory=${directory}`]),
     ...(container === undefined
       ? []
@@ -99,8 +96,16 @@ function describeOptions({
   ];
 }
 
-function describeVariables(variables: SessionCommand['environment']): readonly string[] {
-  return Object.entries(variables).map(([name, value]) => `--env=${name}=${value}`);
+/** The variables go to the helper's standard input, because every user of the host can read its arguments. */
+function formatVariables({ environment, environmentFile }: SessionCommand): string {
+  const format = (variables: SessionCommand['environment']): string =>
+    Object.entries(variables)
+      .map(([name, value]) => {
+        if (!`${name}${value}`.includes('\0')) return `${name}=${value}\0`;
+        throw new HostError('NotSupported', 'running a program: one of its variables contains a NUL');
+      })
+      .join('');
+  return `${format(environment)}\0${format(environmentFile?.overrides ?? {})}`;
 }
 
 /** Only root may connect, because the socket has mode 0600. */

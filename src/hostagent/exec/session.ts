@@ -27,7 +27,7 @@ export interface SessionCommand {
   readonly terminal?: TerminalSize;
   /** The whole environment, apart from `HOME` and `USER`. */
   readonly environment: Readonly<Record<string, string>>;
-  /** A file of NUL-terminated `NAME=VALUE` variables, for values that must not appear in arguments. `overrides` win. */
+  /** A file of NUL-terminated `NAME=VALUE` variables, which replace those of `environment`. `overrides` win. */
   readonly environmentFile?: { readonly path: string; readonly overrides: Readonly<Record<string, string>> };
   /** The default is the user's home directory. */
   readonly directory?: string;

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -67,6 +68,26 @@ describe('host: exec sessions in a container', function () {
     );
     broker.close();
     test.dispose();
+  });
+
+  it('shows no variable in the arguments of any process of the host', async () => {
+    const secret = `secret-${process.pid}`;
+    const program = {
+      words: ['sh', '-c', 'cat; echo "$TOKEN"'],
+      environment: { TOKEN: secret },
+      user: 0,
+      group: 0,
+    };
+    const session = await host.instances.open(name, program, signal);
+    const processes = execFileSync('ps', ['-e', '-ww', '-o', 'args'], { encoding: 'utf8' });
+    session.stdin.end();
+    assert.equal(await text(session.stdout), `${secret}\n`);
+    assert.match(processes, /muster-session .*--container=default_web/);
+    for (const hidden of [secret, 'SHAPE=round']) assert(!processes.includes(hidden), hidden);
+  });
+
+  it('refuses a variable with a NUL, which would begin another one', async () => {
+    await assert.rejects(run('env', { environment: { A: 'b\0C=d' } }), /contains a NUL/);
   });
 
   it("gives a program the instance's environment and the requested variables", async () => {
