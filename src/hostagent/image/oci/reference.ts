@@ -89,12 +89,20 @@ function listVariants(name: string, variant: string | undefined, cpuLevel: numbe
   return variant === undefined ? ['', 'v1'] : [variant, '', `${variant}.0`, variant.slice(1)];
 }
 
-/** Returns skopeo's auth file, with only this registry's login from the Secret. skopeo would execute any credential helper. */
-export function chooseCredentials(dockerConfig: string | undefined, url: string): string {
-  const auths = Object.entries(dockerConfig === undefined ? {} : readAuths(dockerConfig));
-  const found = auths.find(([server]) => hostOf(server) === hostOf(url))?.[1];
-  const entry = readLogin(asObject(found));
-  return JSON.stringify({ auths: entry === undefined ? {} : { [hostOf(url)]: entry } });
+/**
+ * Returns skopeo's auth file, with only one login from the Secret: that with the longest path that contains the repository.
+ * skopeo would execute any credential helper.
+ */
+export function chooseCredentials(dockerConfig: string | undefined, repository: string): string {
+  const [host = '', ...path] = repository.split('/');
+  // Docker Hub serves its official images from library/.
+  const isOfficial = normalizeHost(host) === 'docker.io' && path.length === 1;
+  const wanted = [normalizeHost(host), ...(isOfficial ? ['library'] : []), ...path];
+  const [found] = Object.entries(dockerConfig === undefined ? {} : readAuths(dockerConfig))
+    .map(([server, entry]) => ({ scope: parseScope(server), login: readLogin(asObject(entry)) }))
+    .filter(({ scope, login }) => login !== undefined && scope.every((step, at) => step === wanted[at]))
+    .toSorted((a, b) => b.scope.length - a.scope.length);
+  return JSON.stringify({ auths: found === undefined ? {} : { [normalizeHost(host)]: found.login } });
 }
 
 function readLogin({
@@ -122,8 +130,15 @@ function readAuths(text: string): Readonly<Record<string, unknown>> {
   );
 }
 
+/** Returns the host and the steps of the path. In a URL, /v1/ and /v2/ name the registry's API, and no repository. */
+function parseScope(server: string): readonly string[] {
+  const [host = '', ...path] = server.replace(/^https?:\/\//, '').split('/');
+  const steps = path.filter((step) => step !== '');
+  const isOfApi = /^https?:\/\/[^/]+\/v[12](\/|$)|^[^/]+\/v[12]\/$/.test(server);
+  return [normalizeHost(host), ...steps.slice(isOfApi ? 1 : 0)];
+}
+
 /** Docker Hub has several host names, and a login may be stored under any of them. */
-function hostOf(server: string): string {
-  const [host = ''] = server.replace(/^https?:\/\//, '').split('/');
+function normalizeHost(host: string): string {
   return host.toLowerCase().replace(/^(index|registry-1)\.docker\.io$/, 'docker.io');
 }

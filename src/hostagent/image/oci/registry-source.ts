@@ -46,10 +46,11 @@ export async function openRegistrySource(
   const config = await registries.readCredentials(metadata.namespace ?? 'default', signal);
   const named = web.listRemotes().flatMap((one) => (one.spec.protocol === 'oci' ? one.spec.url : []));
   const known = status.properties?.[manifestProperty];
+  const reference = parseReference(url, alias);
   const { manifest, open } = await registries.find(
     {
-      registry: { url, caBundle, named, credentials: chooseCredentials(config, url) },
-      reference: parseReference(url, alias),
+      registry: { url, caBundle, named, credentials: chooseCredentials(config, reference.repository) },
+      reference,
       architecture: status.architecture ?? architecture,
       manifest: digest === undefined ? undefined : known,
     },

@@ -90,13 +90,33 @@ describe('hostagent/image/oci: chooseCredentials', () => {
   ];
   for (const [name, config, auths] of cases) {
     it(`passes the credentials on ${name}`, () =>
-      assert.deepEqual(JSON.parse(chooseCredentials(JSON.stringify(config), 'https://docker.io')), {
+      assert.deepEqual(JSON.parse(chooseCredentials(JSON.stringify(config), 'docker.io/nginx')), {
         auths,
       }));
   }
+  const servers = ['r.example/a', 'https://r.example/b/', 'r.example/b/deep', 'docker.io/library'];
+  const choose = (repository: string, keys: readonly string[]): unknown => {
+    const auths = Object.fromEntries(keys.map((key) => [key, { auth: key }]));
+    return JSON.parse(chooseCredentials(JSON.stringify({ auths }), repository));
+  };
+  for (const [repository, auth] of [
+    ['r.example/a/app', 'r.example/a'],
+    ['r.example/b/app', 'https://r.example/b/'],
+    ['r.example/b/deep/app', 'r.example/b/deep'],
+    ['r.example/b/deeper', 'https://r.example/b/'],
+    ['r.example/ab/app', 'r.example'],
+    ['docker.io/nginx', 'docker.io/library'],
+  ] as const) {
+    it(`takes the login with the longest path for ${repository}`, () => {
+      const [host = ''] = repository.split('/');
+      assert.deepEqual(choose(repository, ['r.example', ...servers]), { auths: { [host]: { auth } } });
+    });
+  }
+  it('sends no login for another path', () =>
+    assert.deepEqual(choose('r.example/c/app', servers), { auths: {} }));
   it('does not echo credentials that it cannot parse', () => {
     assert.throws(
-      () => chooseCredentials('hunter2', 'https://docker.io'),
+      () => chooseCredentials('hunter2', 'docker.io/nginx'),
       (error) => !String(error).includes('hunter2'),
     );
   });
