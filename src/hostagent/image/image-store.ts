@@ -11,11 +11,11 @@ import { batchChunks } from '../../base/batch-chunks.ts';
 import { replaceFile } from '../../base/replace-file.ts';
 import { systemCodeOf } from '../../base/system-code-of.ts';
 import type { CommandRunner } from '../exec/command.ts';
-import { HostError, hostErrorFrom } from '../exec/host-error.ts';
+import { HostError, hostErrorFrom, isHostError } from '../exec/host-error.ts';
 import { listDirectory } from '../exec/list-directory.ts';
 import type { VolumeImage } from '../storage/driver.ts';
 import { isHostFailure } from './is-host-failure.ts';
-import { checkMetadataBoundary } from './check-metadata-boundary.ts';
+import { checkMetadataBoundary, type ImageFiles } from './check-metadata-boundary.ts';
 import { detectCompression } from './compression.ts';
 import { draftPrefix, requireSpace } from './image-drafts.ts';
 import { readImageMetadata, type ImageMetadata } from './image-metadata.ts';
@@ -136,17 +136,7 @@ export function createImageStore(deps: ImageStoreDeps): ImageStore {
       return receiving.finally(() => underway.delete(digest));
     },
 
-    async remove(digest) {
-      // Renamed first, so that a partly deleted image is never found.
-      const doomed = join(directory, `${draftPrefix}${randomUUID()}`);
-      try {
-        await rename(pathOf(digest), doomed);
-      } catch (error) {
-        if (systemCodeOf(error) === 'ENOENT') return;
-        throw hostErrorFrom(error, `deleting image ${digest}`);
-      }
-      await rm(doomed, { recursive: true, force: true });
-    },
+    remove: (digest) => removeImage(directory, digest),
 
     async removeLeftovers() {
       await mkdir(directory, { recursive: true, mode: 0o700 });
@@ -180,7 +170,11 @@ async function receive(
       );
     }
     const known = await find(digest);
-    if (known !== undefined) return known;
+    if (
+      known !== undefined &&
+      (known.metadataBytes === metadataBytes || (await isSound(deps, known, signal)))
+    )
+      return known;
     const start = await buffer(createReadStream(join(draft, contentFile), { end: diskHeaderBytes - 1 }));
     const compression = detectCompression(start);
     if (compression === 'disk') checkDisk(start);
@@ -200,7 +194,7 @@ async function receive(
     const type =
       metadata === ofPlainDisk
         ? undefined
-        : await checkMetadataBoundary(deps.commands, described, metadataBytes !== undefined, signal);
+        : await checkMetadataBoundary(deps.commands, listFiles(draft, metadataBytes), signal);
     if (type === undefined && metadata !== ofPlainDisk && metadataBytes === undefined)
       throw new HostError(
         'NotSupported',
@@ -216,6 +210,7 @@ async function receive(
     };
     await replaceFile(join(draft, manifestFile), JSON.stringify(manifest));
     const target = pathIn(deps.directory, digest);
+    if (known !== undefined) await removeImage(deps.directory, digest);
     await rename(draft, target).catch(async (error: unknown) => {
       // A concurrent import may have stored the same content.
       if ((await find(digest)) === undefined) throw error;
@@ -224,6 +219,39 @@ async function receive(
   } finally {
     await rm(draft, { recursive: true, force: true });
   }
+}
+
+/** Earlier releases accepted some splits that spoil an image. Such content gives way to the same bytes with the right split. */
+async function isSound(
+  { commands, directory }: ImageStoreDeps,
+  { digest, metadataBytes }: StoredImage,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (metadataBytes === undefined) return true;
+  try {
+    await checkMetadataBoundary(commands, listFiles(pathIn(directory, digest), metadataBytes), signal);
+    return true;
+  } catch (error) {
+    if (isHostError(error, 'NotSupported')) return false;
+    throw error;
+  }
+}
+
+function listFiles(directory: string, metadataBytes: number | undefined): ImageFiles {
+  const metadata = metadataBytes === undefined ? undefined : join(directory, metadataFile);
+  return { metadata, content: join(directory, contentFile) };
+}
+
+async function removeImage(directory: string, digest: string): Promise<void> {
+  // Renamed first, so that a partly deleted image is never found.
+  const doomed = join(directory, `${draftPrefix}${randomUUID()}`);
+  try {
+    await rename(pathIn(directory, digest), doomed);
+  } catch (error) {
+    if (systemCodeOf(error) === 'ENOENT') return;
+    throw hostErrorFrom(error, `deleting image ${digest}`);
+  }
+  await rm(doomed, { recursive: true, force: true });
 }
 
 function fromManifest(directory: string, { compression, ...image }: Manifest): StoredImage {

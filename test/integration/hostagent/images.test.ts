@@ -140,7 +140,7 @@ describe('hostagent/image', () => {
     assert.deepEqual([architecture, templates?.[0]?.text], ['x86_64', 'text']);
   });
 
-  for (const packing of ['--xz', '--gzip']) {
+  for (const packing of ['--xz', '--gzip', '--bzip2', '--zstd', '--no-auto-compress']) {
     it(`lets no user corrupt a shared image by declaring another split point, ${packing}`, async () => {
       const pack = (dir: string, entry: string) =>
         execFileSync('tar', ['-C', join(directory, dir), packing, '-cf', '-', entry]);
@@ -153,9 +153,10 @@ describe('hostagent/image', () => {
           undefined,
           signal,
         );
-      for (const lie of [undefined, split.length, metadata.length + 1, metadata.length - 1])
+      const near = [1_024, 1_536, ...[-512, -4, -1, 1, 4, 512].map((step) => metadata.length + step)];
+      for (const lie of [undefined, split.length, ...near.filter((at) => at > 0 && at < split.length)])
         await assert.rejects(add(split, lie), `at ${lie ?? 0}`);
-      await assert.rejects(add(unified, unified.length));
+      for (const lie of [512, 1_024, 1_536, unified.length]) await assert.rejects(add(unified, lie));
       const added = await add(split, metadata.length);
       assert.equal(added.metadataBytes, metadata.length);
       // For who goes on after a cut, in either file.
@@ -165,6 +166,31 @@ describe('hostagent/image', () => {
       }
     });
   }
+
+  it('refuses a unified image that is cut after its metadata, and replaces one that was stored so', async () => {
+    const bytes = execFileSync('tar', [
+      '-C',
+      join(directory, 'content'),
+      '-cf',
+      '-',
+      'metadata.yaml',
+      'rootfs',
+    ]);
+    const add = (metadataBytes?: number) =>
+      openStore('cut').add(
+        { description: 'it', metadataBytes, open: () => Promise.resolve(Readable.from([bytes])) },
+        undefined,
+        signal,
+      );
+    await assert.rejects(add(1_024), /must be a complete archive/);
+    const { file, ...whole } = await add();
+    const spoiled = { ...whole, compression: 'none', metadataBytes: 1_024 };
+    writeFileSync(join(file.path, '..', 'manifest.json'), JSON.stringify(spoiled));
+    writeFileSync(join(file.path, '..', 'metadata'), bytes.subarray(0, 1_024));
+    writeFileSync(file.path, bytes.subarray(1_024));
+    assert.equal((await add()).metadataBytes, undefined);
+    assert.deepEqual(readFileSync(file.path), bytes);
+  });
 
   it('keeps nothing of a stream that breaks', async () => {
     const open = (): Promise<Readable> => {

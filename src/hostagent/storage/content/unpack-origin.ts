@@ -17,6 +17,7 @@ export function unpackImageOrStream(
 }
 
 /** Whether other volumes may want the same content, so that a pool should keep it unpacked. */
-export function isWorthCaching({ isData, isOfOneHost, stream }: VolumeImage): boolean {
-  return isData !== true && isOfOneHost !== true && stream === undefined;
+export function isWorthCaching({ isData, isOfOneHost, keepsHostname, stream }: VolumeImage): boolean {
+  // All tenants share the cache by digest, so it must not depend on how one of them has the image unpacked.
+  return isData !== true && isOfOneHost !== true && keepsHostname !== true && stream === undefined;
 }
