@@ -49,6 +49,8 @@ export async function runHostAgent(given: HostAgentDeps, signal: AbortSignal): P
     );
   }
   await raceWithAbort(informers.trash.synced, signal).catch(() => undefined);
+  // Without the Restrictions, a tenant's instance would briefly get more than they allow.
+  await raceWithAbort(informers.restrictions.synced, signal).catch(() => undefined);
   await deps.onSynced?.();
   if (signal.aborted) return;
   await Promise.all([

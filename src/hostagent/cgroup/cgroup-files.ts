@@ -12,6 +12,8 @@ export interface CgroupSetting {
   readonly value: string;
   /** The file's content when no limit is set. */
   readonly none: string;
+  /** Belongs to the parent of the instance's cgroup, which is the one that competes with other instances. */
+  readonly isOuter?: true;
 }
 
 /** A cgroup's directories: one in each hierarchy on v1, or one in the unified hierarchy on v2. */
@@ -37,9 +39,10 @@ export async function applyCgroupSettings(
 
 async function enter(
   directories: Directories,
-  { file, value }: Pick<CgroupSetting, 'file' | 'value'>,
+  setting: Pick<CgroupSetting, 'file' | 'isOuter' | 'value'>,
 ): Promise<void> {
-  const path = findCgroupFile(directories, file);
+  const { file, value } = setting;
+  const path = findSettingFile(directories, setting);
   if (path === undefined)
     throw new HostError('NotSupported', `setting ${file}: this host does not support that limit`);
   try {
@@ -65,6 +68,13 @@ function explainBusyMemory(limitBytes: number): HostError {
  */
 export function findCgroupFile(directories: Directories, file: string): string | undefined {
   return directories.map((directory) => join(directory, file)).find((path) => existsSync(path));
+}
+
+export function findSettingFile(
+  directories: Directories,
+  { file, isOuter }: Pick<CgroupSetting, 'file' | 'isOuter'>,
+): string | undefined {
+  return findCgroupFile(isOuter ? directories.map((directory) => dirname(directory)) : directories, file);
 }
 
 /** Returns the list of CPUs that the cgroup is pinned to, which may be empty; undefined if the cgroup is gone. */

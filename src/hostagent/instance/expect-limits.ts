@@ -1,12 +1,12 @@
 import { type ExpectationGroup, expectFile } from '../drift/expectation.ts';
 import { parseCpuList } from './lxc/cpus/plan-cpus.ts';
-import { type CgroupSetting, findCgroupFile } from '../cgroup/cgroup-files.ts';
+import { type CgroupSetting, findSettingFile } from '../cgroup/cgroup-files.ts';
 
 const largestPageBytes = 65_536;
 
 export function expectLimits(cgroups: readonly string[], limits: readonly CgroupSetting[]): ExpectationGroup {
   return limits.flatMap((limit) => {
-    const path = findCgroupFile(cgroups, limit.file);
+    const path = findSettingFile(cgroups, limit);
     return path === undefined
       ? []
       : expectFile(`the limit ${limit.file}`, path, limit.value, (text) => holds(text, limit));

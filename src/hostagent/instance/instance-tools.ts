@@ -7,6 +7,7 @@ import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
 import type { Profile } from '../../api/generated/profile.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
+import type { Restriction } from '../../api/generated/restriction.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import type { Informer } from '../../runtime/informer.ts';
@@ -27,6 +28,7 @@ export interface InstanceInformers {
   readonly arriving: Informer<Instance>;
   readonly leaving: Informer<Instance>;
   readonly images: Informer<Image>;
+  readonly restrictions: Informer<Restriction>;
   readonly profiles: Informer<Profile>;
   readonly pools: Informer<StoragePool>;
   /** The snapshots on this member. */

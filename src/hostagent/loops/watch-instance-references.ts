@@ -21,7 +21,8 @@ const newNicQuietMs = 500;
 
 /** Emits the keys of this member's instances that use a changed object, or that have not settled and may be waiting for it. */
 export function watchInstanceReferences(informers: AgentInformers, { clock, memberName }: Tools): KeyStream {
-  const { clusterVolumes, images, instances, leaving, networks, pools, profiles, volumes } = informers;
+  const { clusterVolumes, images, instances, leaving, networks, pools, profiles, restrictions, volumes } =
+    informers;
   const servesThis = changeAffectsInstancesOn(memberName);
   const on = <T extends KubernetesObject>(
     changed: Informer<T>,
@@ -50,6 +51,7 @@ export function watchInstanceReferences(informers: AgentInformers, { clock, memb
   return mergeKeys(
     on(images, servesThis, ({ spec }, { name }) => spec.image === name),
     on(profiles, hasSpecChanged, ({ spec }, { name }) => instanceProfiles(spec).includes(name)),
+    on(restrictions, hasSpecChanged, () => true),
     on(pools, servesThis, () => true),
     on(networks, servesThis, (one, { name }) => hasDevice(one, ({ nic }) => nic?.network === name)),
     on(volumes, affectsDependents, usesVolume),

@@ -43,6 +43,7 @@ export function readHostInstanceView(instance: Instance, view: StoreView): HostI
     pools: open(kinds.storagePools),
     ports: open(kinds.networkPorts),
     profiles: open(kinds.profiles),
+    restrictions: open(kinds.restrictions),
     volumes: open(kinds.storageVolumes),
   };
   const memberName = instance.status?.member ?? '';

@@ -18,7 +18,7 @@ import { fileURLToPath } from 'node:url';
 import { isTrue } from '../../../src/api/conditions.ts';
 import { deviceId } from '../../../src/api/instance/device-names.ts';
 import type { Instance, InstanceDevice } from '../../../src/api/generated/instance.ts';
-import { clusters, instances, storagePools } from '../../../src/api/generated/resources.ts';
+import { clusters, instances, restrictions, storagePools } from '../../../src/api/generated/resources.ts';
 import type { StoragePool } from '../../../src/api/generated/storage-pool.ts';
 import { findCgroupFile, readCgroupFile } from '../../support/host/cgroup-file.ts';
 import { eventually } from '../../support/host/test-host.ts';
@@ -603,6 +603,21 @@ describe('host: devices', function () {
       }
     };
     await eventually(read, (said) => said !== '');
+  });
+
+  it('weighs a container against the others, and at most by default if it is restricted', async () => {
+    const resources = { cpuAllowance: '50%' };
+    const { pid } = await tenants.startInstance('red', 'light', { resources });
+    const untilWeighs = (...weights: readonly string[]): Promise<string> =>
+      eventually(
+        () => readCgroupFile(pid, '../cpu.shares', '../cpu.weight'),
+        (found) => weights.includes(found),
+      );
+    assert.match(readCgroupFile(pid, '../cpu.shares', '../cpu.weight'), /^(512|50)$/);
+    await patch('light', { resources: { cpuAllowance: '200%' } }, 'red');
+    await untilWeighs('2048', '200');
+    await tenants.create(restrictions, 'default', { spec: {} }, 'red');
+    await untilWeighs('1024', '100');
   });
 
   it("cloud-init finds its seed, which only the container's root can read", async () => {

@@ -24,6 +24,7 @@ import {
   type EmptyMachine,
 } from '../../support/host/empty-machine.ts';
 import { eventually } from '../../support/host/test-host.ts';
+import { readCgroupFile } from '../../support/host/cgroup-file.ts';
 
 const mebibyte = 2 ** 20;
 const copyMs = 60_000;
@@ -225,8 +226,13 @@ describe('host: a virtual machine', () => {
     assert.match(failure ?? '', /at the next start/);
   });
 
-  it('keeps its disk rate limits and CPU pinning after a move', async () => {
-    const limits = { ...machineLimits, cpuSet: '0', diskWrite: { unit: 'operations', count: 77 } } as const;
+  it('keeps its disk rate limits, CPU weight and CPU pinning after a move', async () => {
+    const limits = {
+      ...machineLimits,
+      cpuSet: '0',
+      cpuPercent: 50,
+      diskWrite: { unit: 'operations', count: 77 },
+    } as const;
     await here.desired();
     await here.desired({ limits });
     await sendOver({ limits });
@@ -235,6 +241,10 @@ describe('host: a virtual machine', () => {
       assert.match(
         await readFile(`/proc/${(await observe())?.pid ?? 0}/status`, 'utf8'),
         /Cpus_allowed_list:\t0\n/,
+      );
+      assert.match(
+        readCgroupFile((await observe())?.pid ?? 0, '../cpu.shares', '../cpu.weight'),
+        /^(512|50)$/,
       );
     }
   });

@@ -16,7 +16,7 @@ const limitFiles = [
   ['memory.memsw.limit_in_bytes', 'memory.swap.max'],
   ['cpu.cfs_quota_us', 'cpu.max'],
   ['cpu.cfs_period_us', 'cpu.max'],
-  ['cpu.shares', 'cpu.weight'],
+  ['../cpu.shares', '../cpu.weight'],
   ['pids.max', 'pids.max'],
   ['blkio.throttle.read_bps_device', 'io.max'],
   ['blkio.throttle.write_bps_device', 'io.max'],

@@ -4,8 +4,8 @@ import type { CgroupSetting } from '../../cgroup/cgroup-files.ts';
 import type { CgroupControllers, InstanceHost } from '../instance-host.ts';
 
 export interface CgroupHostFacts extends Pick<InstanceHost, 'cgroups' | 'cpus' | 'share'> {
-  /** The device numbers of the disk that holds the root file system; see `findDisk`. */
-  readonly disk?: string | undefined;
+  /** The device numbers of the disks that hold the root file system; see `findDisks`. */
+  readonly disks?: readonly string[] | undefined;
 }
 
 /** Whether the limits include disk I/O, which requires finding the block device. */
@@ -19,7 +19,7 @@ const usualPeriodUs = 100_000;
 const usualWeight = 100;
 const highestPriority = 10;
 
-/** Translates the limits to cgroup settings. liblxc applies them at start, and the agent while the container runs. */
+/** Translates the limits to cgroup settings. liblxc applies the inner ones at a container's start, and the agent all others. */
 export function limitsToCgroupSettings(
   limits: InstanceLimits,
   host: CgroupHostFacts,
@@ -71,15 +71,18 @@ function quotaSettings({ cpuCount, cpuTime }: InstanceLimits, host: CgroupHostFa
   });
 }
 
-/** As in LXD, the priority only breaks ties between instances with the same share. */
-function weightSettings({ cpuPercent, cpuPriority }: InstanceLimits, host: CgroupHostFacts) {
+/** Each step of the priority counts as one percentage point. */
+export function weightSettings(
+  { cpuPercent, cpuPriority }: InstanceLimits,
+  host: CgroupHostFacts,
+): readonly CgroupSetting[] {
   if (cpuPercent === undefined && cpuPriority === undefined) return [];
-  const percent = cpuPercent ?? usualWeight;
   const behind = highestPriority - (cpuPriority ?? highestPriority);
+  const weight = Math.max(1, (cpuPercent ?? usualWeight) - behind);
   return choose('cpu', host, {
-    v1: [['cpu.shares', Math.max(2, Math.round((1_024 * percent) / 100) - behind), '1024']],
-    v2: [['cpu.weight', Math.max(1, percent - behind), `${usualWeight}`]],
-  });
+    v1: [['cpu.shares', Math.round((1_024 * weight) / usualWeight), '1024']],
+    v2: [['cpu.weight', weight, `${usualWeight}`]],
+  }).map((setting) => ({ ...setting, isOuter: true }));
 }
 
 function cpuSetSettings({ cpuSet }: InstanceLimits, host: CgroupHostFacts) {
@@ -103,13 +106,17 @@ function processSettings({ processCount }: InstanceLimits, host: CgroupHostFacts
 }
 
 function diskSettings(limits: InstanceLimits, host: CgroupHostFacts) {
-  const { disk } = host;
+  const { disks = [] } = host;
   if (!hasDiskIoLimits(limits)) return [];
-  if (disk === undefined)
+  if (disks.length === 0)
     throw new HostError(
       'NotSupported',
       'limiting the disk: its file system is not on a block device of this host',
     );
+  return disks.flatMap((disk) => deviceSettings(limits, host, disk));
+}
+
+function deviceSettings(limits: InstanceLimits, host: CgroupHostFacts, disk: string) {
   const rates = { read: limits.diskRead, write: limits.diskWrite };
   const v1 = (['read', 'write'] as const).flatMap((way): readonly Entry[] => {
     const rate = rates[way];

@@ -100,6 +100,7 @@ export class ContainerLifecycle {
       this.limitTogether(),
       this.#deps.observer.noteStarted(name, { spec, start }, started),
     ]);
+    await this.#deps.running.applyWeight(name, spec.limits);
   }
 
   async requestStop(name: string, signal: AbortSignal): Promise<void> {

@@ -19,8 +19,8 @@ export interface LxcConfigPaths {
   readonly directory: string;
   /** The program that attaches its devices; see `buildBootScript`. */
   readonly plugDevices: string;
-  /** See `CgroupHostFacts.disk`. */
-  readonly disk?: string | undefined;
+  /** See `CgroupHostFacts.disks`. */
+  readonly disks?: readonly string[] | undefined;
   /** The IDs that own the root file system. */
   readonly ids: IdMap;
   /** The host resources that are attached to the container. */
@@ -57,9 +57,11 @@ export function buildLxcConfig(spec: RuntimeSpec, host: InstanceHost, places: Lx
     ...(places.appArmorLabel === undefined ? [] : [['lxc.apparmor.profile', places.appArmorLabel] as const]),
     ['lxc.cgroup.dir.monitor', `${places.cgroup}/monitor`],
     ['lxc.cgroup.dir.container', `${places.cgroup}/${payloadCgroup}`],
-    ...limitsToCgroupSettings(spec.limits, { ...host, disk: places.disk }).map(
-      ({ version, file, value }) => [`lxc.cgroup${version === 'v2' ? '2' : ''}.${file}`, value] as const,
-    ),
+    ...limitsToCgroupSettings(spec.limits, { ...host, disks: places.disks })
+      .filter(({ isOuter }) => isOuter !== true)
+      .map(
+        ({ version, file, value }) => [`lxc.cgroup${version === 'v2' ? '2' : ''}.${file}`, value] as const,
+      ),
     ['lxc.hook.start-host', `'${places.plugDevices}'`],
     ...(places.kernel?.hook === undefined
       ? []

@@ -20,7 +20,7 @@ import { generatorEnvironment, writeSystemdGenerator } from './apparmor/systemd-
 import type { LaunchConfig } from './application/plan-launch.ts';
 import { findLaunchConfig, writeLauncherFiles } from './application/prepare-launch.ts';
 import { listDefaultDevices } from './default-devices.ts';
-import { findDisk } from './find-disk.ts';
+import { findDisks } from './find-disks.ts';
 import { prepareGuestSocket } from './guest-socket/guest-files.ts';
 import { checkFileDirectory, prepareInputFiles } from './input-files.ts';
 import { findRootId, listIdRanges } from './kernel/container-ids.ts';
@@ -57,7 +57,7 @@ export async function prepareBoot(
   // liblxc could not even report the state of a container whose configuration it rejects.
   if (spec.rawLxc !== undefined) await deps.tools.check(spec.name, formatRawLines(spec), signal);
   await prepareHost(commands, spec, signal);
-  const [kernel, rootMount, launch, hasLxcfs, appArmorLabel, disk] = await Promise.all([
+  const [kernel, rootMount, launch, hasLxcfs, appArmorLabel, disks] = await Promise.all([
     prepareSysctlsAndSeccomp(directory, spec, host),
     spec.isPrivileged === true
       ? undefined
@@ -67,7 +67,7 @@ export async function prepareBoot(
       commands.run({ program, args, timeoutMs }, signal),
     ),
     confinement.prepare(spec, signal),
-    hasDiskIoLimits(spec.limits) ? findDisk(commands, spec.rootfs, signal) : undefined,
+    hasDiskIoLimits(spec.limits) ? findDisks(commands, spec.rootfs, signal) : undefined,
   ]);
   const needsGenerator = appArmorLabel !== undefined && restrictsMounts(spec) && launch === undefined;
   const environment = { ...(needsGenerator && generatorEnvironment), ...spec.environment };
@@ -79,7 +79,7 @@ export async function prepareBoot(
     kernel,
     rootMount,
     launch,
-    disk,
+    disks,
     ids,
     appArmorLabel,
     lxcfs: hasLxcfs ? lxcfsDirectory : undefined,

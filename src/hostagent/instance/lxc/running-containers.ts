@@ -10,15 +10,19 @@ import { isAlive } from '../../exec/process-identity.ts';
 import { applyCgroupSettings, setFrozen, thawDescendantCgroups } from '../../cgroup/cgroup-files.ts';
 import { locateCgroup, payloadCgroup } from '../../cgroup/cgroup-places.ts';
 import { portUndoCommand } from '../../network/port-script.ts';
-import type { RuntimeSpec, InstanceRun } from '../driver.ts';
+import type { InstanceLimits, InstanceRun, RuntimeSpec } from '../driver.ts';
 import { differsOnlyInMtu } from '../backend/other-mtu.ts';
 import { listDefaultDevices } from './default-devices.ts';
 import { findExitedDeviceHelpers } from './device-helpers.ts';
 import { attachLive, detachLive, type LiveContainer } from './live-attachments.ts';
-import { findDisk } from './find-disk.ts';
+import { findDisks } from './find-disks.ts';
 import { listNodeRules } from './lxc-config.ts';
 import type { InstanceHost } from '../instance-host.ts';
-import { hasDiskIoLimits, limitsToCgroupSettings } from '../backend/limits-to-cgroup-settings.ts';
+import {
+  hasDiskIoLimits,
+  limitsToCgroupSettings,
+  weightSettings,
+} from '../backend/limits-to-cgroup-settings.ts';
 import type { LxcStart } from './lxc-state.ts';
 import type { LxcStateCache } from './lxc-state-cache.ts';
 import { hotplugStderrFile, type LxcTools } from './lxc-tools.ts';
@@ -57,15 +61,22 @@ export class RunningContainers {
     if (state?.start === undefined) return;
     const { spec, start } = state;
     const hasDisk = hasDiskIoLimits(start.spec.limits) || hasDiskIoLimits(spec.limits);
-    const disk = hasDisk ? await findDisk(commands, start.spec.rootfs, signal) : undefined;
-    const before = limitsToCgroupSettings(start.spec.limits, { ...host, disk });
+    const disks = hasDisk ? await findDisks(commands, start.spec.rootfs, signal) : undefined;
+    const before = limitsToCgroupSettings(start.spec.limits, { ...host, disks });
     await applyCgroupSettings(
       await this.listCgroups(name),
       before,
-      limitsToCgroupSettings(spec.limits, { ...host, disk }),
+      limitsToCgroupSettings(spec.limits, { ...host, disks }),
     );
     const runsWith = { ...start.spec, limits: spec.limits };
     await states.save(name, { ...state, start: { ...start, spec: runsWith } });
+  }
+
+  /** liblxc cannot set the weight, because it is outside the cgroup that it configures. */
+  async applyWeight(name: string, limits: InstanceLimits): Promise<void> {
+    const cgroups = await this.listCgroups(name);
+    // A container that has exited at once has none.
+    if (cgroups.length > 0) await applyCgroupSettings(cgroups, [], weightSettings(limits, this.#deps.host));
   }
 
   async describeRun(name: string, signal: AbortSignal): Promise<InstanceRun | undefined> {
@@ -73,10 +84,10 @@ export class RunningContainers {
     const start = (await states.load(name))?.start;
     if (start === undefined) return undefined;
     const { devices, limits, rawLxc = [], rootfs } = start.spec;
-    const disk = hasDiskIoLimits(limits) ? await findDisk(commands, rootfs, signal) : undefined;
+    const disks = hasDiskIoLimits(limits) ? await findDisks(commands, rootfs, signal) : undefined;
     return {
       cgroups: await this.listCgroups(name),
-      limits: limitsToCgroupSettings(limits, { ...host, disk }).filter(
+      limits: limitsToCgroupSettings(limits, { ...host, disks }).filter(
         ({ file }) => !rawLxc.some((line) => line.includes(file)),
       ),
       mounts: new Map(devices.map(({ id }) => [id, start.attachments[id]?.flatMap(listMountPoints) ?? []])),

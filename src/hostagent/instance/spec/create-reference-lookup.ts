@@ -1,7 +1,7 @@
 import type { Instance } from '../../../api/generated/instance.ts';
 import { findHostAccess } from '../../../api/instance/host-access.ts';
 import { readReplicaState } from '../../../api/link/replica.ts';
-import { clusterName } from '../../../api/names.ts';
+import { clusterName, restrictionName } from '../../../api/names.ts';
 import { findCpuBaseline } from '../../../api/placement/live-move.ts';
 import { formatKey } from '../../../api/resource.ts';
 import type { PickTools, PickInformers } from '../instance-tools.ts';
@@ -19,6 +19,7 @@ export type ReferenceLookupDeps = PickTools<'memberName'> &
     | 'pools'
     | 'ports'
     | 'profiles'
+    | 'restrictions'
     | 'volumes'
   > &
   Pick<InstanceReferenceLookup, 'cephConfigFile' | 'cgroupVersion'> & {
@@ -59,6 +60,7 @@ export function createReferenceLookup(
     isStandby: readReplicaState(informers.namespaces.get(namespace)).mode === 'standby',
     cpuModel: findCpuBaseline(informers.clusters.get(clusterName), informers.members.get(memberName)),
     featureLevel: informers.clusters.get(clusterName)?.status?.featureLevel,
+    restriction: informers.restrictions.get(inNamespace(restrictionName))?.spec,
     hostAccess: findHostAccess(informers.clusters.get(clusterName), { namespace, name, uid }),
   };
 }

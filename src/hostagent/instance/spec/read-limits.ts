@@ -1,6 +1,7 @@
 import { totalmem } from 'node:os';
 import { parseBytes } from '../../../api/formats/quantity.ts';
 import type { InstanceDeviceDisk, InstanceResources } from '../../../api/generated/instance.ts';
+import type { RestrictionSpec } from '../../../api/generated/restriction.ts';
 import type { DiskRate, InstanceLimits } from '../driver.ts';
 import { percentOfMemory, readMemoryPercent } from '../../../api/placement/allocatable.ts';
 
@@ -24,6 +25,15 @@ export function readLimits(
     diskRead: readRate(readLimit),
     diskWrite: readRate(writeLimit),
   });
+}
+
+/** A share above the default takes CPU time from other tenants. Admission refuses only new ones, so stored ones are capped. */
+export function restrictLimits(
+  limits: InstanceLimits,
+  restriction: RestrictionSpec | undefined,
+): InstanceLimits {
+  const isCapped = restriction !== undefined && restriction.lowLevel !== true;
+  return isCapped && (limits.cpuPercent ?? 0) > 100 ? { ...limits, cpuPercent: 100 } : limits;
 }
 
 function readMemory(memory: string, hostBytes: number): number {

@@ -20,6 +20,7 @@ import { findUnmetRequirement } from '../../../api/image/requirements.ts';
 import { isCreatedOnMember, type PerMemberObject } from '../../../api/is-created-on-member.ts';
 import type { Network } from '../../../api/generated/network.ts';
 import type { Profile } from '../../../api/generated/profile.ts';
+import type { RestrictionSpec } from '../../../api/generated/restriction.ts';
 import type { StoragePool } from '../../../api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { parseBytes } from '../../../api/formats/quantity.ts';
@@ -36,7 +37,7 @@ import { withNetworkPortAddresses } from '../../device/with-network-port-address
 import { listHostBoundDevices } from '../backend/memory-ties.ts';
 import { hasEnvOrFileInputs } from '../backend/has-inputs.ts';
 import { describeInputs } from '../inputs/describe-inputs.ts';
-import { readLimits } from './read-limits.ts';
+import { readLimits, restrictLimits } from './read-limits.ts';
 import type { GuestData, InputsSpec, InstanceLimits, KernelSpec, MachineSpec } from '../driver.ts';
 import { isMatchedToHostHardware } from '../../device/find-device-nodes.ts';
 import { resolveTpm } from '../../device/tpm.ts';
@@ -67,6 +68,8 @@ export interface InstanceReferenceLookup {
   /** Whether the instance's namespace is a standby. */
   readonly isStandby?: boolean;
   readonly featureLevel?: number | undefined;
+  /** Absent if the instance's namespace is not restricted. */
+  readonly restriction?: RestrictionSpec | undefined;
   /** The grants of this instance. */
   readonly hostAccess: HostAccess;
 }
@@ -160,7 +163,7 @@ export function resolveInstance(instance: Instance, world: InstanceReferenceLook
     devices,
     ...(volumes.length === 0 ? {} : { volumes }),
     ...(followed.size === 0 ? {} : { followed }),
-    ...readSizes(instance, expanded, root, image),
+    ...readSizes(instance, expanded, root, world),
     environment: environmentOf(expanded),
     stopGraceMs: readStopGraceMs(instance, expanded, devices),
     isProtectedFromStart: expanded.security.protectedFromStart ?? false,
@@ -226,14 +229,14 @@ function readSizes(
   instance: Instance,
   expanded: ExpandedInstance,
   root: NonNullable<InstanceDevice['disk']>,
-  image: Image | undefined,
+  { getImage, restriction }: InstanceReferenceLookup,
 ): Pick<InstanceParts, 'limits' | 'machine' | 'rootBytes'> {
-  const limits = readLimits(expanded.resources, root);
+  const limits = restrictLimits(readLimits(expanded.resources, root), restriction);
   const bytes = root.size === undefined ? undefined : parseBytes(root.size);
   if (!expanded.isMachine) return { limits, ...(bytes === undefined ? {} : { rootBytes: bytes }) };
 
   return {
-    machine: resolveMachine(instance, expanded, image),
+    machine: resolveMachine(instance, expanded, getImage(instance.spec.image ?? '')),
     limits: { ...limits, ...(bytes === undefined ? {} : { diskBytes: bytes }) },
   };
 }

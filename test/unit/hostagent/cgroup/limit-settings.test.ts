@@ -7,8 +7,8 @@ const share = { memoryBytes: 0, processCount: 0, processesEach: 1_000 };
 
 function show(version: 'v1' | 'v2', limits: InstanceLimits): readonly string[] {
   const cgroups = Object.fromEntries(Object.keys(all).map((name) => [name, version]));
-  return limitsToCgroupSettings(limits, { cgroups, cpus: '0-7', share, disk: '8:0' }).map(
-    ({ file, value }) => `${file}=${value}`,
+  return limitsToCgroupSettings(limits, { cgroups, cpus: '0-7', share, disks: ['8:0'] }).map(
+    ({ file, isOuter, value }) => `${isOuter ? '../' : ''}${file}=${value}`,
   );
 }
 
@@ -34,9 +34,10 @@ describe('hostagent/instance/backend/limits-to-cgroup-settings', () => {
       v1: ['cpu.cfs_period_us=10000', 'cpu.cfs_quota_us=5000'],
       v2: ['cpu.max=5000 10000'],
     },
-    { limits: { cpuPercent: 50, cpuPriority: 10 }, v1: ['cpu.shares=512'], v2: ['cpu.weight=50'] },
-    // LXD's formula can reach 0, which the kernel refuses.
-    { limits: { cpuPercent: 1, cpuPriority: 0 }, v1: ['cpu.shares=2'], v2: ['cpu.weight=1'] },
+    { limits: { cpuPercent: 50, cpuPriority: 10 }, v1: ['../cpu.shares=512'], v2: ['../cpu.weight=50'] },
+    { limits: { cpuPriority: 0 }, v1: ['../cpu.shares=922'], v2: ['../cpu.weight=90'] },
+    // The kernel refuses a weight of 0.
+    { limits: { cpuPercent: 1, cpuPriority: 0 }, v1: ['../cpu.shares=10'], v2: ['../cpu.weight=1'] },
     { limits: { cpuSet: '0-3,7' }, v1: ['cpuset.cpus=0-3,7'], v2: ['cpuset.cpus=0-3,7'] },
     {
       limits: { diskRead: { unit: 'bytes', count: 1_000 }, diskWrite: { unit: 'operations', count: 9 } },
