@@ -1,20 +1,17 @@
 import { spawnSync } from 'node:child_process';
 import { setMaxListeners } from 'node:events';
 import { globSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import path from 'node:path';
 
 import { UsageError } from '../src/base/usage-error.ts';
 import { findMissingPrivileges } from '../src/cli/doctor/probe-privileges.ts';
 import { tryCommand } from './lab/run-command.ts';
 import { root } from './root.ts';
-import { listVariations } from './test/build-environment.ts';
 import { levels } from './test/levels.ts';
-import { openPassedRuns, readCleanCommit, type PassedRuns } from './test/passed-runs.ts';
+import { openPassedRuns, type PassedRuns } from './test/passed-runs.ts';
 import { planRuns, type Run } from './test/plan-runs.ts';
 import { readOptions, type TestOptions } from './test/read-options.ts';
-import { digestFiles, durations, failures, lastPasses } from './test/records.ts';
-import { sortByUrgency, type Candidate } from './test/rotation.ts';
+import { durations, failures } from './test/records.ts';
 import { findFailures, type Interruption, type Tally } from './test/run-mocha.ts';
 import { runRound, type Round } from './test/run-round.ts';
 import { readSeed } from './test/seed.ts';
@@ -30,14 +27,10 @@ async function main(): Promise<boolean> {
   const seed = readSeed();
   const failedSeeds = failures.read();
   const failedNames = Object.keys(failedSeeds);
-  const selected = selectRuns(options, {
-    runs: allRuns,
-    describe,
-    failedNames,
-    cpus: availableParallelism(),
-  });
+  const selected = selectRuns(options, { runs: allRuns, seconds: durations.read(), failedNames });
   if (selected.length === 0) {
-    reportEmptySelection(options, failedNames);
+    if (!options.failed) throw new UsageError('this suite has no tests');
+    console.log('test: no failed run is on record, so there is nothing to repeat');
     return true;
   }
   const passedRuns = await openResumption(options, selected);
@@ -53,7 +46,6 @@ async function main(): Promise<boolean> {
     const names = new Set(leftOut.map(({ level }) => level.name));
     throw new UsageError(`cannot run ${[...names].join(', ')}: this process lacks ${missing}`);
   }
-  const commit = await readTestedCommit(possible);
   if (!listSetupSteps(options.suite, possible).every(runScript)) return false;
 
   const { remaining, passedBefore } = skipPassed(options, possible, passedRuns);
@@ -64,36 +56,11 @@ async function main(): Promise<boolean> {
     interruption,
     seedOf,
     passedRuns,
-    commit,
   });
-  if (options.suite === 'long') reportOverdue(selected);
   for (const { name, level } of leftOut) console.log(`\nleft out: ${name} (${level.what})`);
   if (leftOut.length > 0) console.log(`because this process lacks ${missing}`);
   console.log(`\n${passed + passedBefore} passed, ${failed} failed`);
   return failed === 0 && !interruption.stop.aborted;
-}
-
-/** Throws unless there is simply no failure to repeat. */
-function reportEmptySelection({ failed, minutes }: TestOptions, failedNames: readonly string[]): void {
-  if (minutes !== undefined && (!failed || failedNames.length > 0))
-    throw new UsageError(`no run fits into --minutes ${minutes}`);
-  if (!failed) throw new UsageError('this suite has no tests');
-  console.log('test: no failed run is on record, so there is nothing to repeat');
-}
-
-/** Returns undefined if a pass would not show that a commit passes the whole run. */
-async function readTestedCommit(runs: readonly Run[]): Promise<string | undefined> {
-  const variables = listVariations(process.env);
-  if (variables.length === 0) return readCleanCommit(root);
-  if (runs.some(({ level }) => level.isLong))
-    console.log(`test: no pass will count for a release, because of ${variables.join(' and ')}`);
-  return undefined;
-}
-
-function describe(run: Run): Candidate {
-  const pass = lastPasses.read()[run.name];
-  const isChanged = run.level.isLong === true && pass?.files !== digestFiles(run);
-  return { run, seconds: durations.read()[run.name], isChanged, passedAt: pass?.at };
 }
 
 /** Returns undefined unless long runs can be resumed, which needs a Git checkout. */
@@ -124,11 +91,11 @@ function runScript([name = '', ...args]: readonly string[]): boolean {
 
 /** Only whole levels are resumed. A file that is named by itself always runs. */
 function skipPassed(
-  { again, failed, minutes, rounds, words }: TestOptions,
+  { again, failed, rounds, words }: TestOptions,
   runs: readonly Run[],
   passedRuns: PassedRuns | undefined,
 ): { readonly remaining: readonly Run[]; readonly passedBefore: number } {
-  const isResumed = !again && !failed && minutes === undefined && rounds === 1;
+  const isResumed = !again && !failed && rounds === 1;
   const remaining: Run[] = [];
   let passedBefore = 0;
   for (const run of runs) {
@@ -177,22 +144,6 @@ async function runRounds(runs: readonly Run[], round: Round): Promise<Tally> {
   const left = await findLasting(() => listMountsAndLoopDevices().filter((one) => !before.includes(one)));
   if (left.length > 0) console.log(`\nfailed: these runs have left behind:\n${left.join('\n')}`);
   return { ...tally, failed: tally.failed + Math.min(1, left.length) };
-}
-
-/** A run that is longer than every budget would otherwise wait unnoticed. */
-function reportOverdue(selected: readonly Run[]): void {
-  const others = sortByUrgency(
-    allRuns.filter((run) => run.level.isLong && !selected.includes(run)).map(describe),
-  );
-  const changed = others.filter(({ isChanged }) => isChanged).map(({ run }) => run.name);
-  if (changed.length > 0)
-    console.log(`\ntest: changed since their last pass, and not run: ${changed.join(' ')}`);
-  const oldest = others.find(({ isChanged }) => !isChanged);
-  if (oldest === undefined) return;
-  const { run, passedAt = 'not on record', seconds = 0 } = oldest;
-  console.log(
-    `\ntest: the most overdue long run is ${run.name} (${Math.ceil(seconds / 60)} minutes; last pass: ${passedAt})`,
-  );
 }
 
 try {

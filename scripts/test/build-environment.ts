@@ -6,13 +6,6 @@ import type { Level } from './levels.ts';
 /** A shell that has used the demo or sits behind a proxy must not change a result. Extra CAs also slow down each start of Node. */
 const ofTheShell = /^(?:KUBECONFIG|(?:LXD|INCUS)_DIR|NODE_EXTRA_CA_CERTS|(?:https?|all)_proxy)$/i;
 
-/** Returns the variables that can change what a run tests, such as the number of kills or the cases. Any seed will do. */
-export function listVariations(env: NodeJS.ProcessEnv): readonly string[] {
-  return Object.keys(env).filter(
-    (name) => /^(?:MUSTER_|MOCHA_OPTIONS$)/.test(name) && name !== 'MUSTER_TEST_SEED',
-  );
-}
-
 /** Returns the environment of a run. */
 export function buildEnvironment({ name, covered }: Level, seed: number): NodeJS.ProcessEnv {
   // The setup has just built the bundles, so no test has to compare them with the sources.

@@ -59,13 +59,6 @@ export async function openPassedRuns(checkout: string, since?: string): Promise<
   };
 }
 
-/** Returns undefined if the checkout has uncommitted changes, or is no Git checkout. */
-export async function readCleanCommit(checkout: string): Promise<string | undefined> {
-  const git = (...args: readonly string[]): Promise<string> => runCommand('git', ['-C', checkout, ...args]);
-  const state = await readState(git, checkout).catch(() => undefined);
-  return state?.includes('+') === false ? state : undefined;
-}
-
 async function readState(
   git: (...args: readonly string[]) => Promise<string>,
   checkout: string,

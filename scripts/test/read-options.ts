@@ -9,8 +9,6 @@ export interface TestOptions {
   readonly words: readonly string[];
   /** The most runs at a time. */
   readonly lanes: number;
-  /** The time for the long suite. */
-  readonly minutes: number | undefined;
   /** How often the runs are repeated unless one fails. */
   readonly rounds: number;
   /** Takes only the runs whose last attempt failed. */
@@ -33,7 +31,6 @@ export function readOptions(): TestOptions {
   const { values, positionals: words } = readArguments('[LEVEL | FILE]...', {
     suite: { type: 'string', default: 'basic' },
     lanes: { type: 'string', default: String(Math.min(3 * availableParallelism(), 24)) },
-    minutes: { type: 'string' },
     failed: { type: 'boolean', default: false },
     'until-failure': { type: 'boolean', default: false },
     rounds: { type: 'string' },
@@ -43,22 +40,17 @@ export function readOptions(): TestOptions {
     list: { type: 'boolean', default: false },
     'require-all': { type: 'boolean', default: false },
   });
-  const { suite, minutes, rounds, failed, again, since, record, list } = values;
+  const { suite, rounds, failed, again, since, record, list } = values;
   const isRepeated = values['until-failure'];
   if (suite !== 'basic' && suite !== 'full' && suite !== 'long')
     throw new UsageError('--suite must be basic, full or long');
   if (rounds !== undefined && !isRepeated) throw new UsageError('--rounds applies only to --until-failure');
-  if (minutes !== undefined && suite !== 'long')
-    throw new UsageError('--minutes applies only to "npm run test:long"');
-  if (minutes !== undefined && isRepeated)
-    throw new UsageError('--minutes cannot be combined with --until-failure; limit that with --rounds');
-  if (since !== undefined && (again || failed || isRepeated || minutes !== undefined))
-    throw new UsageError('--since cannot be combined with --again, --failed, --until-failure or --minutes');
+  if (since !== undefined && (again || failed || isRepeated))
+    throw new UsageError('--since cannot be combined with --again, --failed or --until-failure');
   return {
     suite,
     words,
     lanes: parseCount('lanes', values.lanes, 99),
-    minutes: minutes === undefined ? undefined : parseCount('minutes', minutes, 9_999),
     rounds: isRepeated ? parseCount('rounds', rounds ?? defaultRounds, 9_999) : 1,
     failed,
     again,

@@ -1,10 +1,9 @@
 import { availableParallelism } from 'node:os';
 
-import { root } from '../root.ts';
-import { readCleanCommit, type PassedRuns } from './passed-runs.ts';
+import type { PassedRuns } from './passed-runs.ts';
 import type { Run } from './plan-runs.ts';
 import type { TestOptions } from './read-options.ts';
-import { digestFiles, durations, failures, lastPasses } from './records.ts';
+import { durations, failures } from './records.ts';
 import { runByWeight } from './run-by-weight.ts';
 import { runMocha, type Interruption, type Outcome } from './run-mocha.ts';
 import { weigh, weightPerCpu } from './weights.ts';
@@ -16,8 +15,6 @@ export interface Round {
   readonly interruption: Interruption;
   readonly seedOf: (run: Run) => number;
   readonly passedRuns: PassedRuns | undefined;
-  /** The commit from which the bundles were built, unless the checkout had other changes. */
-  readonly commit: string | undefined;
 }
 
 /** Runs each run once, and prints and records its outcome. A failure is never retried, because it may be a race in the product. */
@@ -48,17 +45,10 @@ export async function runRound(runs: readonly Run[], round: Round): Promise<Read
   for (const [run, outcome] of outcomes) {
     const left = suspects.get(run.name);
     if (left === undefined) continue;
-    recordFailure(run, round);
+    failures.set(run.name, round.seedOf(run));
     outcomes.set(run, withLeftovers({ ...outcome, output: '' }, 'this run, or one beside it,', left));
   }
   return outcomes;
-}
-
-/** A run that fails on a commit loses its earlier pass, which may have been luck. */
-function recordFailure(run: Run, { seedOf, commit }: Round): void {
-  failures.set(run.name, seedOf(run));
-  if (run.level.isLong === true && commit !== undefined)
-    lastPasses.set(run.name, { files: digestFiles(run) });
 }
 
 function withLeftovers(outcome: Outcome, who: string, left: readonly string[]): Outcome {
@@ -76,8 +66,6 @@ async function runAndRecord(
   const { name, level } = run;
   const seed = round.seedOf(run);
   const recordedSeconds = durations.read()[name];
-  // Read first, because a file may be edited while it runs.
-  const files = level.isLong ? digestFiles(run) : undefined;
   // An earlier pass no longer counts, and this one only once nothing is left.
   if (level.isLong) await passedRuns?.record(name, undefined);
   const before = listMountsAndLoopDevices();
@@ -90,14 +78,10 @@ async function runAndRecord(
   const outcome = withLeftovers(ended, 'this run', processes);
   const hasPassed = outcome.failed === 0;
   if (hasPassed) failures.set(name, undefined);
-  else if (!interruption.stop.aborted) recordFailure(run, round);
+  else if (!interruption.stop.aborted) failures.set(name, seed);
   if (hasPassed && options.record) durations.set(name, Math.ceil(seconds));
-  if (hasPassed && files !== undefined) {
-    // Tests load files while they run, so an edit in the meantime leaves it open what was tested.
-    const commit = (await readCleanCommit(root)) === round.commit ? round.commit : undefined;
-    const at = `${new Date().toISOString().slice(0, 16)}Z`;
+  if (hasPassed && level.isLong) {
     const record = async (): Promise<void> => {
-      lastPasses.set(name, { at, ...(commit !== undefined && { commit }), files });
       if (recordedSeconds === undefined) durations.set(name, Math.ceil(seconds));
       await passedRuns?.record(name, outcome.passed);
     };

@@ -1,30 +1,24 @@
 import { UsageError } from '../../src/base/usage-error.ts';
 import { isNamed, type Run } from './plan-runs.ts';
 import type { TestOptions } from './read-options.ts';
-import { fillBudget, sortByUrgency, type Candidate } from './rotation.ts';
 
 export interface Inventory {
   readonly runs: readonly Run[];
-  readonly describe: (run: Run) => Candidate;
+  /** The recorded duration of each run. */
+  readonly seconds: Readonly<Record<string, number>>;
   readonly failedNames: readonly string[];
-  readonly cpus: number;
 }
 
-type Request = Pick<TestOptions, 'failed' | 'lanes' | 'minutes' | 'suite' | 'words'>;
+type Request = Pick<TestOptions, 'failed' | 'suite' | 'words'>;
 
 /** Returns the runs that a command line asks for, in the order in which they should start. */
 export function selectRuns(request: Request, inventory: Inventory): readonly Run[] {
-  const { suite, minutes, lanes, failed } = request;
-  const candidates = listRequested(request, inventory)
-    .filter(({ name }) => !failed || inventory.failedNames.includes(name))
-    .map(inventory.describe);
-  if (minutes !== undefined) return fillBudget(candidates, minutes * 60, Math.min(lanes, inventory.cpus));
-  // The long suite is often interrupted. In the others, the short runs come last and fill the gaps.
-  const sorted =
-    suite === 'long'
-      ? sortByUrgency(candidates)
-      : candidates.toSorted((a, b) => estimateSeconds(b) - estimateSeconds(a));
-  return sorted.map(({ run }) => run);
+  // A run without a recorded duration counts as slow.
+  const estimateSeconds = ({ name, level }: Run): number => inventory.seconds[name] ?? level.timeoutMs / 1000;
+  // The short runs come last, and fill the gaps.
+  return listRequested(request, inventory)
+    .filter(({ name }) => !request.failed || inventory.failedNames.includes(name))
+    .toSorted((a, b) => estimateSeconds(b) - estimateSeconds(a));
 }
 
 function listRequested({ suite, words, failed }: Request, { runs }: Inventory): readonly Run[] {
@@ -41,9 +35,4 @@ function listRequested({ suite, words, failed }: Request, { runs }: Inventory): 
   if (suite === 'basic') return runs.filter(({ level }) => level.isBasic);
   if (suite === 'long') return runs.filter(({ level }) => level.isLong);
   return runs.filter(({ level }) => !level.isBasic && !level.isLong);
-}
-
-/** A run without a recorded duration counts as slow. */
-function estimateSeconds({ run, seconds }: Candidate): number {
-  return seconds ?? run.level.timeoutMs / 1000;
 }

@@ -6,7 +6,6 @@ import path from 'node:path';
 import { musterProgram } from '../../../scripts/lab/musterd-program.ts';
 import { tryCommand } from '../../../scripts/lab/run-command.ts';
 import { root } from '../../../scripts/root.ts';
-import { listVariations } from '../../../scripts/test/build-environment.ts';
 import { createScratchCheckout } from '../../support/scratch-checkout.ts';
 
 // As root in a default Docker container.
@@ -29,7 +28,7 @@ const failingSecondTime = `import { appendFileSync, readFileSync } from 'node:fs
     if (readFileSync('attempts', 'utf8').split(' ').length === 3) throw new Error('a race');
   });`;
 
-describe('npm test and npm start, in a checkout with tiny tests and without Git', function () {
+describe('npm test and npm start, in a checkout with tiny tests', function () {
   this.timeout(120_000);
   let checkout = '';
   const run = (...words: string[]) =>
@@ -95,26 +94,17 @@ describe('npm test and npm start, in a checkout with tiny tests and without Git'
     assert.match((await run(...runner, '--failed')).stdout, /nothing to repeat/);
   });
 
-  it('records that a long test passed, and schedules it last until its file changes', async () => {
-    const list = async () => (await run(...runner, '--suite=long', '--list')).stdout;
-    for (const name of ['a', 'b']) await write(`test/slow/${name}.test.ts`, passing);
-    assert.equal((await run(...isolatedRunner, '--suite=long', '--minutes=1', '--lanes=1')).code, 0);
-    assert.equal(await list(), 'slow/b.test.ts\nslow/a.test.ts\n');
-    assert.equal((await run(...isolatedRunner, 'slow/b.test.ts')).code, 0);
-    assert.equal(await list(), 'slow/a.test.ts\nslow/b.test.ts\n');
-    await write('test/slow/b.test.ts', passing + passing);
-    assert.equal(await list(), 'slow/b.test.ts\nslow/a.test.ts\n');
-  });
-
-  it('fails a long test that leaves a mount, and records only the passes of the others', async () => {
+  it('fails a long test that leaves a mount, and resumes with that one', async () => {
     for (const name of ['a', 'c']) await write(`test/slow/${name}.test.ts`, passing);
     await write('test/slow/b.test.ts', leavingMount);
+    await write('.gitignore', 'build\n');
+    assert.equal((await run('sh', '-c', `git init -q && ${commitAll}`)).code, 0);
     const { code, stdout } = await run(...isolatedRunner, '--suite=long', '--lanes=1');
     assert.match(stdout, /failed: slow\/b\.test\.ts .*\n+test: .* has left behind:\nmount \S+\/left\n/);
     assert.equal(code, 1);
-    const passes = JSON.parse(await read('test/last-passes.json')) as object;
-    assert.deepEqual(Object.keys(passes), ['slow/a.test.ts', 'slow/c.test.ts']);
     assert.equal((await run(...runner, '--failed', '--list')).stdout, 'slow/b.test.ts\n');
+    const resumed = await run(...isolatedRunner, '--suite=long', '--lanes=1');
+    assert.deepEqual(resumed.stdout.match(/(?<=started ).*/g), ['slow/b.test.ts']);
   });
 
   it('fails a long test that leaves a process, even one with an empty environment', async () => {
@@ -122,46 +112,5 @@ describe('npm test and npm start, in a checkout with tiny tests and without Git'
     const { code, stdout } = await run(...isolatedRunner, 'slow/a.test.ts');
     assert.match(stdout, /this run has left behind:\n(?:.*\n)*process \d+: \/bin\/sh -c while/);
     assert.equal(code, 1);
-  });
-
-  it('allows a release only between the pass of a long test and the next change of code', async () => {
-    const check = () => run(process.execPath, 'scripts/check-release.ts');
-    await write('test/slow/a.test.ts', passing);
-    await rm(path.join(checkout, 'packaging')); // a link to the real directory
-    await write('packaging/previous-release', '');
-    await write('.gitignore', 'build\n');
-    const release = `git init -q && ${commitAll} && git rev-parse HEAD >packaging/previous-release`;
-    assert.equal((await run('sh', '-c', `${release} && ${commitAll}`)).code, 0);
-    const untested = await check();
-    assert.match(untested.stdout, /^slow\/a.test.ts: no pass[^]*not counting 1 without a recorded duration/);
-    assert.equal(untested.code, 1);
-
-    const unset = listVariations(process.env).flatMap((variable) => ['-u', variable]);
-    assert.equal((await run(...unset, ...isolatedRunner, 'slow/a.test.ts')).code, 0);
-    const passed = await check();
-    assert.match(passed.stdout, /may be released/);
-    assert.equal(passed.code, 0);
-
-    await write('scripts/new-code', '');
-    assert.equal((await check()).code, 2);
-    assert.equal((await run('sh', '-c', commitAll)).code, 0);
-    const changed = await check();
-    assert.match(changed.stdout, /^slow\/a.test.ts: changed since its pass at \w+: scripts\/new-code/);
-    assert.equal(changed.code, 1);
-  });
-
-  it('names the commit only in a pass of the whole run, and withdraws the pass after a failure', async () => {
-    await write('test/slow/a.test.ts', failingSecondTime);
-    await write('test/slow/b.test.ts', passing);
-    await write('.gitignore', 'attempts\nbuild\n');
-    assert.equal((await run('sh', '-c', `git init -q && ${commitAll}`)).code, 0);
-    async function passAfter(name: string, ...variables: string[]) {
-      const unset = listVariations(process.env).flatMap((variable) => ['-u', variable]);
-      await run(...unset, ...variables, ...isolatedRunner, name);
-      return Object.keys((JSON.parse(await read('test/last-passes.json')) as Record<string, object>)[name]);
-    }
-    assert.deepEqual(await passAfter('slow/a.test.ts'), ['at', 'commit', 'files']);
-    assert.deepEqual(await passAfter('slow/a.test.ts'), ['files']);
-    assert.deepEqual(await passAfter('slow/b.test.ts', 'MUSTER_TEST_KILLS=1'), ['at', 'files']);
   });
 });

@@ -4,7 +4,6 @@ import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
 
 import { root } from '../../../scripts/root.ts';
-import { describeFields } from '../../../scripts/surface/read-surface.ts';
 import { ownFeatureLevels } from '../../../src/api/cluster/feature-level.ts';
 import { gatedFields } from '../../../src/apiserver/admission/feature-level.ts';
 import { definitionPrefix } from '../../../src/apiserver/registry/storage-key.ts';
@@ -19,12 +18,36 @@ const harmless: Readonly<Record<string, string>> = {
   'Cluster.status.upgradeHold.blockers': 'it cannot raise the level',
 };
 
+interface Schema {
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly items?: Schema;
+  readonly additionalProperties?: Schema | boolean;
+  readonly enum?: readonly string[];
+}
+
+interface Definition {
+  readonly spec: { names: { kind: string }; versions: { schema: { openAPIV3Schema: Schema } }[] };
+}
+
+function listBelow(
+  { properties = {}, items, additionalProperties, enum: values = [] }: Schema,
+  at: string,
+): string[] {
+  const entries = items ?? additionalProperties;
+  return [
+    ...values.map((value) => `${at}=${value}`),
+    ...Object.entries(properties).flatMap(([name, one]) => [
+      `${at}.${name}`,
+      ...listBelow(one, `${at}.${name}`),
+    ]),
+    ...(typeof entries === 'object' ? listBelow(entries, `${at}.*`) : []),
+  ];
+}
+
 /** Such as `Instance.spec.devices.*.type=nic`. */
 function listFields(definitions: readonly unknown[]): readonly string[] {
-  return (definitions as Parameters<typeof describeFields>[0][]).flatMap((definition) =>
-    (describeFields(definition)[1]?.[1] ?? []).map(
-      (field) => definition.spec.names.kind + field.replaceAll('[]', '.*'),
-    ),
+  return (definitions as Definition[]).flatMap(({ spec }) =>
+    listBelow(spec.versions[0].schema.openAPIV3Schema, spec.names.kind),
   );
 }
 

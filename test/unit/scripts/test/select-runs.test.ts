@@ -4,28 +4,17 @@ import { globSync } from 'node:fs';
 import { root } from '../../../../scripts/root.ts';
 import { levels } from '../../../../scripts/test/levels.ts';
 import { planRuns, type Run } from '../../../../scripts/test/plan-runs.ts';
-import { durations, lastPasses } from '../../../../scripts/test/records.ts';
+import { durations } from '../../../../scripts/test/records.ts';
 import { selectRuns } from '../../../../scripts/test/select-runs.ts';
 import { extraSetup, listSetupSteps } from '../../../../scripts/test/setup-steps.ts';
 import { weights } from '../../../../scripts/test/weights.ts';
 
 const runs = planRuns(levels, globSync('test/**/*.test.ts', { cwd: root }));
-const changed = 'slow/waits.test.ts';
 const names = (some: readonly Run[]) => some.map(({ name }) => name).toSorted();
 const select = (request: Partial<Parameters<typeof selectRuns>[0]>) =>
   selectRuns(
-    { suite: 'basic', words: [], failed: false, lanes: 6, minutes: undefined, ...request },
-    {
-      runs,
-      describe: (run) => ({
-        run,
-        seconds: run.name === changed ? 100 : 200,
-        isChanged: run.name === changed,
-        passedAt: undefined,
-      }),
-      failedNames: ['fuzz', 'unit', 'removed'],
-      cpus: 2,
-    },
+    { suite: 'basic', words: [], failed: false, ...request },
+    { runs, seconds: { unit: 10, fuzz: 20 }, failedNames: ['fuzz', 'unit', 'removed'] },
   );
 
 describe('scripts/test/select-runs', () => {
@@ -45,19 +34,13 @@ describe('scripts/test/select-runs', () => {
     assert.deepEqual(names(select({ failed: true, words: ['fuzz', 'smoke'] })), ['fuzz']);
   });
 
-  it('fills the given minutes on each CPU, and starts the changed run first', () => {
-    const selected = select({ suite: 'long', minutes: 4 });
-    assert.deepEqual([selected.length, selected[0]?.name], [2, changed]);
+  it('starts the slowest run first, and counts one without a recorded duration as slow', () => {
+    const order = select({ words: ['unit', 'fuzz', 'timing'] }).map(({ name }) => name);
+    assert.deepEqual(order, ['timing', 'fuzz', 'unit']);
   });
 
   it('rejects a word that names no test', () => {
     assert.throws(() => select({ words: ['unit', 'smok'] }), /"smok" is not a level.* smoke,/);
-  });
-
-  it('has an entry in the record of passes for every long run', () => {
-    const passes = lastPasses.read();
-    const unrecorded = runs.filter(({ name, level }) => level.isLong && passes[name] === undefined);
-    assert.deepEqual(names(unrecorded), [], 'run it once, and commit the record: npm run test:long -- FILE');
   });
 
   it('has a declared weight for every level', () => {
@@ -69,7 +52,7 @@ describe('scripts/test/select-runs', () => {
 
   it('has no record, weight or exception for a run that is gone', () => {
     const known = new Set([...runs, ...levels].map(({ name }) => name));
-    const listed = [durations.read(), lastPasses.read(), weights].flatMap((one) => Object.keys(one));
+    const listed = [durations.read(), weights].flatMap((one) => Object.keys(one));
     listed.push(...Object.values(extraSetup).flat());
     assert.deepEqual(
       listed.filter((name) => !known.has(name)),
