@@ -1155,7 +1155,8 @@ spec:
                             pattern: ^((tcp|udp):([0-9.]+|\[[0-9a-f:]+\]):[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?|unix:[/@][^\s]+)$
                           connect:
                             description: >-
-                              The address to connect to, in the same format. LXD: connect.
+                              The address to connect to, in the same format. In a container, 0.0.0.0 stands for its NIC's address,
+                              and clients do not count as local; with 127.0.0.1 they do. LXD: connect.
                             type: string
                             x-muster-ref: none
                             maxLength: 100

@@ -2,6 +2,7 @@
 #ifndef CONTAINER_H
 #define CONTAINER_H
 
+#include <netinet/in.h>
 #include <stdbool.h>
 #include <sys/types.h>
 
@@ -59,6 +60,9 @@ int make_target(const char *target, bool is_directory);
 /* muster-plug.c; both leave this process inside the container. */
 void plug_node(struct container container, char **args);
 void unplug(struct container container, char **args);
+
+/* stand-in.c: as connect(), to a port of the current network namespace's own address, from an address that is not its own. */
+int connect_as_stand_in(int client, in_port_t port);
 
 /* tpm.c */
 void plug_tpm(struct container container, const char *pid, char **args);

@@ -5,7 +5,8 @@
  *   muster-plug unproxy LOCK [LISTEN [PID]]   also removes the socket file of LISTEN: on the host, or in the container of PID
  *
  * An address is tcp:HOST:PORT, udp:HOST:PORT (an IPv6 one in brackets), unix:PATH or unix:@NAME. Between udp and a stream, each
- * sender has a connection of its own, and each read becomes one datagram. FLAGS is p for the PROXY protocol, or "-".
+ * sender has a connection of its own, and each read becomes one datagram. FLAGS is "-", or has p for the PROXY protocol, and n
+ * to connect to the NIC instead of the host of CONNECT: see stand-in.c.
  * PORT may be FIRST-LAST. RULES are for nftables, and are loaded once all ports are bound.
  *
  * The command exits once the proxy listens, or with an error. The proxy continues as a daemon that holds LOCK, which contains its
@@ -47,6 +48,7 @@ struct address {
 	int type;
 	/* A socket file on the host, whose path may have a part that an instance can replace by a link. */
 	bool is_host_file;
+	bool is_nic;
 	unsigned port_count;
 	socklen_t length;
 	union {
@@ -152,6 +154,8 @@ static int connect_to(int client, const struct address *address)
 {
 	char resolved[PATH_MAX];
 	const char *path = address->at.local.sun_path;
+	if (address->is_nic)
+		return connect_as_stand_in(client, address->at.internet.sin_port);
 	if (!address->is_host_file)
 		return connect(client, &address->at.any, address->length);
 	int file = path[0] == '/' ? open_host_path(path, resolved) : open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
@@ -584,6 +588,7 @@ void run_proxy(struct container container, const char *pid, char **args)
 	connects_to_udp = target.type == SOCK_DGRAM;
 	if (args[4] != NULL) {
 		names_client = strchr(args[4], 'p') != NULL;
+		target.is_nic = strchr(args[4], 'n') != NULL;
 		umask(~strtoul(args[5], NULL, 8) & 0777);
 	}
 	move_beside(pid);

@@ -1119,7 +1119,7 @@ export interface InstanceDeviceProxy {
    */
   listen: string;
   /**
-   * The address to connect to, in the same format. LXD: connect.
+   * The address to connect to, in the same format. In a container, 0.0.0.0 stands for its NIC's address, and clients do not count as local; with 127.0.0.1 they do. LXD: connect.
    */
   connect: string;
   /**

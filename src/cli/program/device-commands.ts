@@ -6,7 +6,7 @@ const examples = `
   muster config device add web films disk source=/srv/films path=/films readonly=true
   muster config device add web scratch disk source=tmpfs: path=/scratch size=1GiB
   muster config device add web modem unix-char source=/dev/ttyUSB0
-  muster config device add web http proxy listen=tcp:0.0.0.0:80 connect=tcp:127.0.0.1:80
+  muster config device add web http proxy listen=tcp:0.0.0.0:80 connect=tcp:0.0.0.0:80
 Host resources need a grant in spec.hostAccess of the Cluster.`;
 
 /** `muster config device …` and `muster profile device …`: devices that can be added and removed while instances run. */

@@ -128,6 +128,8 @@ export interface ProxySpec {
   readonly side: 'host' | 'instance';
   readonly listen: string;
   readonly connect: string;
+  /** It connects to the instance's own address, from one that the instance does not take for its own. */
+  readonly isToNic?: boolean;
   /** Each connection starts with a PROXY protocol header. */
   readonly namesClient?: boolean;
   /** The mode of the listening socket, in octal. */

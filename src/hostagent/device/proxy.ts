@@ -1,5 +1,6 @@
 import type { InstanceDeviceProxy } from '../../api/generated/instance.ts';
 import { parseProxyAddress } from '../../api/instance/proxy-address.ts';
+import { anyAddress, findConnectAddress } from '../../api/instance/published-port.ts';
 import type { Nic, DeviceDriver, DeviceProblem, ProxySpec, ResolvedProxy } from './driver.ts';
 import type { NicDriver } from './nic-driver.ts';
 import { buildNatRules } from './proxy-nat.ts';
@@ -10,9 +11,12 @@ const highestPort = 65_535;
 
 export function resolveProxy(
   id: string,
-  { bind, connect, listen, mode, nat, proxyProtocol }: InstanceDeviceProxy,
+  name: string,
+  proxy: InstanceDeviceProxy,
   nics: readonly Nic[],
 ): DeviceProblem | ResolvedProxy {
+  const { bind = 'host', listen, mode, nat, proxyProtocol } = proxy;
+  const connect = findConnectAddress(name, proxy);
   const refuse = (problem: string): DeviceProblem => ({
     reason: 'InvalidProxy',
     message: `the proxy from ${listen} to ${connect}: ${problem}`,
@@ -24,12 +28,14 @@ export function resolveProxy(
     return refuse(`it must connect to one port or as many as it listens on, none above ${highestPort}`);
   const translation = nat === true ? buildNatRules(id, { listen, connect }, nics) : undefined;
   if (translation !== undefined && 'problem' in translation) return refuse(translation.problem);
+  const isToNic = bind === 'host' && nat !== true && parseProxyAddress(connect)?.host === anyAddress;
   const spec: ProxySpec = {
     type: 'proxy',
     id,
-    side: bind ?? 'host',
+    side: bind,
     listen,
     connect: translation?.connect ?? connect,
+    ...(isToNic && { isToNic }),
     ...(mode === undefined ? {} : { mode }),
     ...(proxyProtocol === true ? { namesClient: true } : {}),
   };

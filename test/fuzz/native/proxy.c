@@ -32,6 +32,7 @@ void become_its_root(struct container container) { abort(); }
 void enter(struct container container) { abort(); }
 int open_namespace(const char *pid, const char *name) { abort(); }
 void move_beside(const char *pid) { abort(); }
+int connect_as_stand_in(int client, in_port_t port) { abort(); }
 void hold_rules(const char *rules) { abort(); }
 int open_host_path(const char *path, char resolved[PATH_MAX]) { abort(); }
 void refuse_host_path(const char *path) { abort(); }

@@ -161,6 +161,33 @@ describe('host: what is forwarded to an instance', function () {
     await untilFetches(far, '10.91.173.1:8255', '80 127.0.0.1');
   });
 
+  it('lets no client of a published port pass as local, also if its spec names loopback', async () => {
+    tenants.within(web, 'httpd', '-p', '127.0.0.1:82', '-h', '/www80');
+    tenants.within(web, 'httpd', '-p', `${address}:83`, '-h', '/www81');
+    await plug({ type: 'proxy', proxy: { listen: 'tcp:0.0.0.0:8400-8403', connect: 'tcp:0.0.0.0:80-83' } });
+    await untilFetches(far, '10.91.173.1:8400', '80 192.0.0.7');
+    assert.doesNotMatch(fetch(far, '10.91.173.1:8402'), /^80 /);
+    assert.equal(fetch(far, '10.91.173.1:8403'), '81 192.0.0.7');
+    tenants.within(web, 'ip', 'route', 'del', 'local', '192.0.0.6/31', 'table', '255');
+    assert.equal(fetch(far, '10.91.173.1:8400'), '80 192.0.0.7');
+
+    const stored = { type: 'proxy', proxy: { listen: 'tcp:0.0.0.0:8444', connect: 'tcp:127.0.0.1:80' } };
+    await patch('blue', 'web', { devices: { 'tcp-8444': stored } });
+    await untilFetches(far, '10.91.173.1:8444', '80 192.0.0.7');
+    await patch('blue', 'web', { devices: { 'tcp-8444': null } });
+  });
+
+  it('relays the answer of a UDP server that listens on all addresses to the client of a published port', async () => {
+    await plug(proxy('udp:0.0.0.0:5000', 'udp:0.0.0.0:69'));
+    const echo = `const s = dgram.createSocket('udp4', (_, from) => s.send(from.address, from.port, from.address, () => s.close()));
+      s.bind(69)`;
+    const ask = `const s = dgram.createSocket('udp4', (said) => (console.log(String(said)), process.exit()));
+      setInterval(() => s.send('?', 5000, '127.0.0.1'), 100)`;
+    const node = `timeout 30 ${process.execPath} -e`;
+    const both = `nsenter -t ${web.pid} -n ${node} "$1" & ${node} "$2"`;
+    assert.equal(tenants.host.run('sh', '-c', both, 'sh', echo, ask), '192.0.0.7\n');
+  });
+
   it("resolves a NAT proxy's wildcard target to the NIC's address, and supports listening on loopback", async () => {
     await plug(proxy('tcp:0.0.0.0:8000', 'tcp:0.0.0.0:80', true));
     await untilFetches(far, '10.91.173.1:8000', `80 ${far.address}`);

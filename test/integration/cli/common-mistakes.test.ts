@@ -98,7 +98,7 @@ describe('cli: common mistakes of new users', function () {
     assert.equal(code, 0, stderr);
     const { profiles, devices } = (await api.send('GET', `${inBlue}/instances/shop`)).body.spec;
     assert.equal(profiles, undefined);
-    assert.equal(valueAt(devices, ['tcp-8080', 'proxy', 'connect']), 'tcp:127.0.0.1:80');
+    assert.equal(valueAt(devices, ['tcp-8080', 'proxy', 'connect']), 'tcp:0.0.0.0:80');
     assert.equal((await api.send('GET', `${inBlue}/storagevolumes/www`)).code, 200);
   });
 

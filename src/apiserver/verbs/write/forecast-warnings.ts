@@ -3,6 +3,7 @@ import { resourceOfKind } from '../../../api/references/find-references.ts';
 import type { PendingWrite, WriteDeps } from '../../admission/admission-rule.ts';
 import { warnOfDependencies, type ReadPermissionCheck } from '../../admission/dependency-warnings.ts';
 import { warnOfDetaching } from '../../admission/detach-warnings.ts';
+import { warnOfPublishedPorts } from '../../admission/published-port-warnings.ts';
 import type { User } from '../../authn/user.ts';
 import { controllersGroup, membersGroup } from '../../../api/names.ts';
 
@@ -21,6 +22,7 @@ export async function forecastWarnings(
   };
   const dependencies = [
     ...warnOfDetaching(deps.store, write),
+    ...warnOfPublishedPorts(write),
     ...warnOfDependencies(deps.store, write, mayGet),
   ];
   return [...((await deps.forecastWrite?.(deps, user, write)) ?? []), ...dependencies];

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import type { InstanceDevice } from '../../../api/generated/instance.ts';
+import { anyAddress, namePublishedPort } from '../../../api/instance/published-port.ts';
 
 export type NamedDevice = readonly [name: string, InstanceDevice];
 
@@ -8,14 +9,16 @@ export const volumeFlagSyntax = 'VOLUME:/PATH[:ro] or /DIRECTORY:/PATH[:ro], suc
 
 /** Parses a port in Docker's publish syntax. Returns undefined if it does not match `publishFlagSyntax`. */
 export function parsePublishFlag(text: string): NamedDevice | undefined {
-  const [, address = '0.0.0.0', outside, inside = '', protocol = 'tcp'] =
+  const [, address = anyAddress, outside, inside = '', protocol = 'tcp'] =
     /^(?:([\d.]+|\[[\da-f:]+\]):)?(\d+(?:-\d+)?):(\d+(?:-\d+)?)(?:\/(tcp|udp))?$/.exec(text) ?? [];
   if (outside === undefined) return undefined;
   if (`${outside}-${inside}`.split('-').some((port) => Number(port) < 1 || Number(port) > 65_535))
     return undefined;
-  const proxy = { listen: `${protocol}:${address}:${outside}`, connect: `${protocol}:127.0.0.1:${inside}` };
-  const name = toName(`${protocol}-${address === '0.0.0.0' ? '' : address}-${outside}`);
-  return [name, { type: 'proxy', proxy }];
+  const proxy = {
+    listen: `${protocol}:${address}:${outside}`,
+    connect: `${protocol}:${anyAddress}:${inside}`,
+  };
+  return [namePublishedPort(proxy.listen), { type: 'proxy', proxy }];
 }
 
 /** Parses a volume or directory in Docker's mount syntax. Returns undefined if it does not match `volumeFlagSyntax`. */

@@ -72,7 +72,7 @@ const steps: readonly ((
 ) => Promise<void> | void)[] = [
   observeInstance,
   updateLifecycle,
-  endStaleNat,
+  endStaleProxies,
   readInputs,
   prepareRootDisk,
   checkLiveness,
@@ -309,10 +309,10 @@ async function withHostNodes(
 }
 
 /**
- * Removes outdated NAT proxies before any step can fail. An instance whose spec cannot be applied keeps its
- * devices, but its network still follows the spec, and may lease a released address to another instance.
+ * Removes the outdated proxies that would leak, before any step can fail, because an instance whose spec cannot be applied keeps
+ * its devices. A NAT proxy's address may be leased to another instance, and one to loopback lets its clients in as local.
  */
-async function endStaleNat(
+async function endStaleProxies(
   deps: ApplyPlanDeps,
   pass: InstanceReconcileState,
   signal: AbortSignal,
@@ -320,10 +320,14 @@ async function endStaleNat(
   const { hostName: name, observed, stored, world } = pass;
   const { runsWith, state } = observed ?? {};
   if (state !== 'Running' || runsWith === undefined) return;
-  const proxies = runsWith.devices.filter((device) => 'natRules' in device);
+  const proxies = runsWith.devices.filter((device) => device.type === 'proxy');
   if (proxies.length === 0) return;
   const sound = listResolvableDevices(stored, world);
-  const stale = proxies.filter((proxy) => !sound.some((device) => isDeepStrictEqual(device, proxy)));
+  const stale = proxies.filter((proxy) =>
+    proxy.natRules === undefined
+      ? proxy.isToNic !== true && sound.some((device) => device.id === proxy.id && 'isToNic' in device)
+      : !sound.some((device) => isDeepStrictEqual(device, proxy)),
+  );
   if (stale.length === 0) return;
   pass.plan = { steps: stale.map((device) => ({ action: 'unplug', name, device })) };
   await applyPlan(deps, pass, signal);

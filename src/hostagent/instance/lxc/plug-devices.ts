@@ -63,9 +63,9 @@ export function plugCommand(
       return withLedger(own, ['directory', pid, flags, base, source, target]);
     }
     case 'proxy': {
-      const { side, listen, connect, namesClient, natRules, mode = '755' } = attachment;
+      const { side, listen, connect, isToNic, namesClient, natRules, mode = '755' } = attachment;
       const lock = helperLockFileOf(attachment, own);
-      const words = [side, listen, connect, lock, formatFlags({ p: namesClient }), mode];
+      const words = [side, listen, connect, lock, formatFlags({ n: isToNic, p: namesClient }), mode];
       return withLedger(own, ['proxy', pid, ...words].concat(natRules ?? []));
     }
     case 'tpm': {

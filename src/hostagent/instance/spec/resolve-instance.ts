@@ -276,7 +276,7 @@ function resolveDevices(
     const found =
       device.proxy === undefined
         ? resolveDevice(instance, name, device, world)
-        : resolveProxy(id, device.proxy, nics);
+        : resolveProxy(id, name, device.proxy, nics);
     if (found === undefined) continue;
     if ('reason' in found) missing.push({ id, blocked: blocked(found.reason, found.message) });
     else resolved.push(found);

@@ -42,10 +42,10 @@ describe('cli/compose: translateCompose', () => {
       'environment: {A: "$$ $TAG ${EMPTY:-d} ${EMPTY-d}${NO:-${TAG}} ${TAG:+x}"}',
       { config: { 'environment.A': '$ 16 d 16 x' } },
     ],
-    ['ports: ["8080:80"]', { devices: { 'tcp-8080': proxy('tcp:0.0.0.0:8080', 'tcp:127.0.0.1:80') } }],
+    ['ports: ["8080:80"]', { devices: { 'tcp-8080': proxy('tcp:0.0.0.0:8080', 'tcp:0.0.0.0:80') } }],
     [
       'ports: [{host_ip: 10.0.0.1, published: 53, target: 54, protocol: udp}]',
-      { devices: { 'udp-10-0-0-1-53': proxy('udp:10.0.0.1:53', 'udp:127.0.0.1:54') } },
+      { devices: { 'udp-10-0-0-1-53': proxy('udp:10.0.0.1:53', 'udp:0.0.0.0:54') } },
     ],
     [
       'volumes: ["db_data:/var/db/"]',
@@ -81,7 +81,7 @@ describe('cli/compose: translateCompose', () => {
       { 'web.env': { B: 'file' } },
     ],
     ['env_file: [{path: raw.env, format: raw}]', { envFrom }, { 'web.env': { A: '"$B" #c' } }],
-    ['ports: ["::1:53:54/UDP"]', { devices: { 'udp-1-53': proxy('udp:[::1]:53', 'udp:127.0.0.1:54') } }],
+    ['ports: ["::1:53:54/UDP"]', { devices: { 'udp-1-53': proxy('udp:[::1]:53', 'udp:0.0.0.0:54') } }],
     [
       'volumes: ["./a/../html/:/in:ro,z"]',
       at('at-in', { source: '/srv/My Shop/html', path: '/in', readOnly: true, shifted: true }),
