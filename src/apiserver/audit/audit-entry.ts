@@ -7,6 +7,7 @@ import {
   dryRunAnnotation,
   maxChangedFields,
 } from './audit-event.ts';
+import { maskUri } from './mask-uri.ts';
 
 export interface AuditFilter {
   readonly namespace: string | undefined;
@@ -40,7 +41,8 @@ export function parseEntry(line: string, member: string): AuditEntry | undefined
     address: Array.isArray(sourceIPs) ? readText(sourceIPs[0]) : undefined,
     agent: readText(event['userAgent']),
     verb,
-    uri,
+    // An old entry stays unmasked while the disk is full.
+    uri: uri && maskUri(uri),
     ...readObjectName(asObject(event['objectRef']), verb),
     code,
     message: readText(message),

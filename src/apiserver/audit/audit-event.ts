@@ -1,5 +1,6 @@
 import { formatMicroTime } from '../../api/formats/timestamp.ts';
 import { isMoreThanMetadata, type AuditLevel } from './audit-policy.ts';
+import { maskUri } from './mask-uri.ts';
 import type { User } from '../authn/user.ts';
 import { type DependentObject, type Exchange, headerOf } from '../http/exchange.ts';
 
@@ -32,7 +33,7 @@ export function buildAuditEvent(exchange: Exchange, answer: AuditedResponse): ob
     level,
     auditID: auditId,
     stage: 'ResponseComplete',
-    requestURI: url.pathname + url.search,
+    requestURI: maskUri(url.pathname + url.search),
     verb: info?.verb ?? method.toLowerCase(),
     user: describeUser(log.requester ?? log.sender),
     ...(log.actsAs === undefined || log.requester !== undefined

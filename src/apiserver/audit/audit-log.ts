@@ -1,4 +1,6 @@
+import { dirname, join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
+import { describeError } from '../../base/describe-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { anonymousUser } from '../authn/user.ts';
 import type { HttpResponse } from '../http/response.ts';
@@ -7,6 +9,7 @@ import { type AuditedResponse, buildAuditEvent, buildCascadeDeleteEvent } from '
 import { type AuditLevel, type AuditPolicy, auditLevelOf } from './audit-policy.ts';
 import { defaultAuditPolicy } from './default-audit-policy.ts';
 import { type LineFileOptions, createLineFile } from './line-file.ts';
+import { maskOldEntries } from './mask-old-entries.ts';
 
 export interface AuditOptions extends LineFileOptions {
   readonly policy?: AuditPolicy;
@@ -37,8 +40,17 @@ export const noAuditLog: AuditLog = {
   close: () => Promise.resolve(),
 };
 
+/** Anyone who reaches the port can fill a log, so requests without a login have one of their own, and displace no others. */
+export function toUnauthenticatedLog(log: LineFileOptions): LineFileOptions {
+  return { ...log, path: join(dirname(log.path), 'unauthenticated.log'), maxBackups: 1 };
+}
+
 export function createAuditLog(options: AuditOptions, { clock, logger, dropped }: AuditDeps): AuditLog {
-  const file = createLineFile(options, { logger, dropped });
+  const prepared = maskOldEntries(options).catch((error: unknown) => {
+    logger.warn({ cause: describeError(error) }, 'cannot remove the values of variables from the audit log');
+  });
+  const authenticated = createLineFile(options, { logger, dropped, prepared });
+  const unauthenticated = createLineFile(toUnauthenticatedLog(options), { logger, dropped });
   const { policy = defaultAuditPolicy } = options;
   const levelOf = ({ log, info }: Exchange): AuditLevel =>
     auditLevelOf(policy, { user: log.requester ?? log.sender ?? anonymousUser, info });
@@ -50,6 +62,8 @@ export function createAuditLog(options: AuditOptions, { clock, logger, dropped }
     const level = levelOf(exchange);
     if (level === 'None') return;
     const event = buildAuditEvent(exchange, { ...answer, level, nowMs: clock.now() });
+    const { name } = exchange.log.sender ?? anonymousUser;
+    const file = name === anonymousUser.name ? unauthenticated : authenticated;
     file.write(JSON.stringify({ ...event, stage }));
     for (const dependent of exchange.log.dependents ?? [])
       file.write(JSON.stringify(buildCascadeDeleteEvent(event, exchange, dependent)));
@@ -67,7 +81,7 @@ export function createAuditLog(options: AuditOptions, { clock, logger, dropped }
       const isFlushed = new AbortController();
       // A hung disk must not keep the member from stopping.
       const waitLimit = clock.sleep(closeMs, isFlushed.signal).catch(() => undefined);
-      await Promise.race([file.flush(), waitLimit]);
+      await Promise.race([Promise.all([authenticated.flush(), unauthenticated.flush()]), waitLimit]);
       isFlushed.abort();
     },
   };

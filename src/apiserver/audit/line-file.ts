@@ -22,6 +22,8 @@ export interface LineFile {
 export interface LineFileDeps {
   readonly logger: Logger;
   readonly dropped: (lines: number) => void;
+  /** Work on the files that must end before the first line is appended. It must not fail. */
+  readonly prepared?: Promise<void>;
 }
 
 const maxWaitingBytes = 4 * 1024 * 1024;
@@ -30,7 +32,8 @@ const maxWaitingBytes = 4 * 1024 * 1024;
 const gatherMs = 50;
 
 /** Appends lines in batches, one batch at a time. Lines that a slow or full disk cannot take are counted and dropped. */
-export function createLineFile(options: LineFileOptions, { logger, dropped }: LineFileDeps): LineFile {
+export function createLineFile(options: LineFileOptions, deps: LineFileDeps): LineFile {
+  const { logger, dropped, prepared } = deps;
   const state = { waiting: [] as string[], waitingBytes: 0, isBroken: false, mayBeTorn: true };
   let work: Promise<void> | undefined;
 
@@ -42,6 +45,7 @@ export function createLineFile(options: LineFileOptions, { logger, dropped }: Li
   };
 
   const drain = async (): Promise<void> => {
+    await prepared;
     while (state.waiting.length > 0) {
       await delay(gatherMs);
       const lines = state.waiting;
@@ -72,8 +76,13 @@ export function createLineFile(options: LineFileOptions, { logger, dropped }: Li
       state.waitingBytes += line.length + 1;
       work ??= drain();
     },
-    flush: () => work ?? Promise.resolve(),
+    flush: () => work ?? prepared ?? Promise.resolve(),
   };
+}
+
+/** Returns the paths that the log's files may have, newest first. */
+export function listGenerations({ path, maxBackups }: LineFileOptions): readonly string[] {
+  return [path, ...Array.from({ length: maxBackups }, (_, index) => `${path}.${index + 1}`)];
 }
 
 async function append(options: LineFileOptions, text: string): Promise<void> {

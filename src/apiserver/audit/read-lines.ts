@@ -1,10 +1,12 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { ignoreCodes } from '../../base/system-code-of.ts';
-import type { LineFileOptions } from './line-file.ts';
+import { listGenerations, type LineFileOptions } from './line-file.ts';
 
 export interface LinePage {
   readonly lines: readonly string[];
+  /** The cursor of each line. */
+  readonly starts: readonly string[];
   readonly cursor: string | undefined;
   readonly hasMore: boolean;
   /** The number of skipped fragments without a newline. */
@@ -44,7 +46,8 @@ export async function readLines(
   const index = known < 0 ? files.findIndex(isWanted) : known;
   const current = files[index];
   const next = files[index + 1];
-  if (current === undefined) return { lines: [], cursor, hasMore: false, tornCount: 0, hasGap: false };
+  if (current === undefined)
+    return { lines: [], starts: [], cursor, hasMore: false, tornCount: 0, hasGap: false };
   const start = known < 0 ? 0 : offset;
   const bytes = await readAt(current.file, start, windowBytes);
   const whole = bytes.lastIndexOf('\n') + 1;
@@ -52,11 +55,17 @@ export async function readLines(
   const isOver = !isFull && next !== undefined;
   // The end of the newest file may be a line that is being written.
   const isTorn = isFull ? whole === 0 : isOver && whole < bytes.length;
+  const lines: string[] = [];
+  const starts: string[] = [];
+  for (let from = 0, to = 0; from < whole; from = to + 1) {
+    to = bytes.indexOf('\n', from);
+    if (to === from) continue;
+    lines.push(bytes.toString('utf8', from, to));
+    starts.push(`${current.id}.${start + from}`);
+  }
   return {
-    lines: bytes
-      .toString('utf8', 0, whole)
-      .split('\n')
-      .filter((line) => line !== ''),
+    lines,
+    starts,
     cursor: isOver ? `${next.id}.0` : `${current.id}.${start + (isTorn ? bytes.length : whole)}`,
     hasMore: isFull || isOver,
     tornCount: Number(isTorn),
@@ -74,12 +83,12 @@ function parseCursor(cursor = ''): { readonly id: string | undefined; readonly o
  * none.
  */
 async function openGenerations(
-  { path, maxBackups }: LineFileOptions,
+  options: LineFileOptions,
   opened: AsyncDisposableStack,
 ): Promise<readonly Generation[]> {
   const found = new Map<string, Generation>();
-  for (let age = 0; age <= maxBackups; age += 1) {
-    const file = await open(age === 0 ? path : `${path}.${age}`).catch(ignoreCodes('ENOENT'));
+  for (const path of listGenerations(options)) {
+    const file = await open(path).catch(ignoreCodes('ENOENT'));
     if (file === undefined) continue;
     opened.use(file);
     const { ino, mtimeMs } = await file.stat();

@@ -1,5 +1,5 @@
 import { apiError } from '../../api/api-error.ts';
-import { auditEvents, type AuditPage, type AuditSources } from '../../api/access/audit.ts';
+import { auditEvents, type AuditSources } from '../../api/access/audit.ts';
 import { namespaces } from '../../api/builtin.ts';
 import { musterGroup } from '../../api/meta.ts';
 import type { Clock } from '../../base/clock.ts';
@@ -7,9 +7,9 @@ import { FairQueue } from '../../base/fair-queue.ts';
 import { raceWithAbort } from '../../base/race-with-abort.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { viewStore } from '../admission/store-view.ts';
-import { parseEntry, matchesAuditFilter, type AuditFilter } from '../audit/audit-entry.ts';
+import type { AuditFilter } from '../audit/audit-entry.ts';
 import type { LineFileOptions } from '../audit/line-file.ts';
-import { readLines } from '../audit/read-lines.ts';
+import { readPage } from '../audit/read-page.ts';
 import { findRateLimitKey } from '../authn/user.ts';
 import { toBackingResourceAttributes, type Authorizer } from '../authz/authorizer.ts';
 import type { KindRegistry } from '../registry/kind-registry.ts';
@@ -33,8 +33,7 @@ interface AuditQueryDeps {
 }
 
 /**
- * Returns one page of one member's log per request. The client merges the pages, so the server keeps no state and reads
- * nothing twice.
+ * Returns one page of one member's log per request. The client merges the pages, so the server keeps no state.
  */
 export function createAuditQuery(deps: AuditQueryDeps): Query {
   const { log, memberName, others, clock } = deps;
@@ -57,18 +56,6 @@ export function createAuditQuery(deps: AuditQueryDeps): Query {
     };
     return raceWithAbort(read(), signal);
   };
-}
-
-async function readPage(
-  log: LineFileOptions,
-  member: string,
-  filter: AuditFilter,
-  cursor: string | undefined,
-): Promise<AuditPage> {
-  const { lines, tornCount, ...page } = await readLines(log, { cursor, sinceMs: filter.sinceMs });
-  const entries = lines.flatMap((line) => parseEntry(line, member) ?? []);
-  const unreadableCount = tornCount + lines.length - entries.length;
-  return { ...page, unreadableCount, items: entries.filter((entry) => matchesAuditFilter(entry, filter)) };
 }
 
 function passOn(
