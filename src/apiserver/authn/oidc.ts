@@ -82,7 +82,9 @@ export function userOf(payload: JWTPayload, settings: OidcSettings): User {
   const claim = settings.usernameClaim ?? 'sub';
   const given = payload[claim];
   if (typeof given !== 'string' || given === '') throw new Error(`the token has no claim ${claim}`);
-  if (claim === 'email' && payload['email_verified'] === false)
+  // Some providers send this claim as text.
+  const { email_verified: verified = true } = payload;
+  if (claim === 'email' && verified !== true && verified !== 'true')
     throw new Error('the email address is not verified');
   const byDefault = claim === 'email' ? '-' : `${settings.issuerURL}#`;
   const prefix = settings.usernamePrefix ?? byDefault;

@@ -331,7 +331,7 @@ describe('apiserver: bearer tokens', function () {
         await issue({}, { audience: 'somebody else' }),
         await issue({}, { lifetime: '-1m' }),
         await issue({}, { from: 'https://other.example.org' }),
-        await issue({ email_verified: false }),
+        ...(await Promise.all([false, 'false', 0, null, ''].map((one) => issue({ email_verified: one })))),
         await issue({ email: 'system:admin' }),
         await issue({ email: '' }),
       ];
