@@ -57,6 +57,8 @@ export interface AdmissionRequest {
   /** Set if the write applies a manifest: the field manager of the tool. */
   readonly declaredBy?: string | undefined;
   readonly isDryRun?: boolean | undefined;
+  /** The other fields of the request's CreateOptions, UpdateOptions or DeleteOptions. */
+  readonly options?: JsonObject | undefined;
   /** Receives Warnings and audit annotations, also if the write is refused. Absent for the server's own writes. */
   readonly exchange?: Pick<Exchange, 'log' | 'warnings'> | undefined;
   /** The object to store. Absent on delete. */

@@ -1,11 +1,19 @@
 import { crc32 } from 'node:zlib';
-import { policyDeniedCause } from '../../api/access/admission-policy.ts';
+import { isDeepStrictEqual } from 'node:util';
+import {
+  admissionGroup,
+  admissionPolicies,
+  policyDeniedCause,
+  type MatchResources,
+} from '../../api/access/admission-policy.ts';
 import { apiError } from '../../api/api-error.ts';
 import { instances } from '../../api/generated/resources.ts';
 import { musterGroup, musterVersion } from '../../api/meta.ts';
+import { valueAt } from '../../base/json-object.ts';
 import { listBoundPolicies, mayApply, type BoundPolicy } from '../policies/bound-policies.ts';
 import { maxStepsPerRequest } from '../policies/evaluate-policy.ts';
 import { judgeSubject, type BindingFailure } from '../policies/judge-subject.ts';
+import { listIdleRules } from '../policies/list-idle-rules.ts';
 import {
   describeWrite,
   findImpliedDeletion,
@@ -14,6 +22,7 @@ import {
 } from '../policies/list-subjects.ts';
 import { instancePrefix, profilePrefix } from '../quota/prefixes.ts';
 import { qualifiedResource, resourceDetails } from '../registry/refusals.ts';
+import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionResult, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
 
@@ -24,6 +33,7 @@ const guardCount = 64;
 
 /** Runs the ValidatingAdmissionPolicies. The messages of a write's own failures are those of Kubernetes. */
 export const admitByPolicies: AdmissionRule = (request, deps) => {
+  if (request.kind.served.group === admissionGroup) refuseIdleRules(request, deps);
   if (isExempt(request)) return undefined;
   const bound = listBoundPolicies(deps.store);
   if (bound.length === 0) return undefined;
@@ -46,6 +56,24 @@ export const admitByPolicies: AdmissionRule = (request, deps) => {
   if (denial !== undefined) throw buildDenial(request, denial);
   return concernsInstances ? guardAgainstRace(request, deps) : undefined;
 };
+
+/** Stored rules stay valid until they are changed. */
+function refuseIdleRules({ kind, place, object, stored, exchange }: AdmissionRequest, deps: WriteDeps): void {
+  const path = [
+    'spec',
+    kind.served.plural === admissionPolicies.plural ? 'matchConstraints' : 'matchResources',
+  ];
+  const match = valueAt(object, path) as MatchResources | undefined; // validated before admission
+  const isChanged = !isDeepStrictEqual(match, valueAt(stored, path));
+  const served = deps.registry.list().map((one) => one.served);
+  const causes = listIdleRules(match, served).flatMap(({ field, resource, problem, mayMatchLater }) => {
+    const cause = fieldCause.invalid([...path, field].join('.'), resource, problem);
+    if (isChanged && !mayMatchLater) return cause;
+    exchange?.warnings.add(`${cause.field}: ${cause.message}`);
+    return [];
+  });
+  if (causes.length > 0) throw invalidObject(kind.served, place.name, causes);
+}
 
 function isDenial({ actions }: BindingFailure): boolean {
   return actions.includes('Deny');

@@ -77,11 +77,13 @@ function evaluateSelect(node: Kind<'select'>, scope: Scope | undefined, budget: 
   budget.spend(1);
   const operand = evaluate(node.operand, scope, budget);
   const holder = operand instanceof CelOptional ? operand.value : operand;
-  if (holder === undefined) return node.mode === 'test' ? false : emptyOptional;
-  if (!(holder instanceof CelMap)) throw new CelEvaluationError('no such overload');
-  const found = holder.get(node.field);
+  const isOptional = node.mode === 'optional' || operand instanceof CelOptional;
+  if (Array.isArray(holder) || !(holder instanceof CelMap || isOptional || node.mode === 'test'))
+    throw new CelEvaluationError('no such overload');
+  // As in Kubernetes, a value without fields, such as the null of `oldObject`, lacks every field.
+  const found = holder instanceof CelMap ? holder.get(node.field) : undefined;
   if (node.mode === 'test') return found !== undefined;
-  if (node.mode === 'optional' || operand instanceof CelOptional) return optional(found);
+  if (isOptional) return optional(found);
   if (found === undefined) throw new CelEvaluationError(`no such key: ${node.field}`);
   return found;
 }
@@ -92,7 +94,8 @@ function evaluateIndex(node: Kind<'index'>, scope: Scope | undefined, budget: Ce
   const key = evaluate(node.key, scope, budget);
   const isOptional = node.isOptional || operand instanceof CelOptional;
   const holder = operand instanceof CelOptional ? operand.value : operand;
-  if (holder === undefined) return emptyOptional;
+  const hasItems = holder instanceof CelMap || Array.isArray(holder);
+  if (holder === undefined || (isOptional && !hasItems)) return emptyOptional;
   const found = findItem(holder, key);
   if (isOptional) return optional(found);
   if (found !== undefined) return found;

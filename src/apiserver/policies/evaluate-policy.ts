@@ -68,6 +68,7 @@ export function bindSubject(subject: PolicySubject, authorizer: Pick<Authorizer,
     options: {
       apiVersion: 'meta.k8s.io/v1',
       kind: optionKinds[subject.operation],
+      ...subject.options,
       ...(subject.isDryRun && { dryRun: ['All'] }),
     },
   };

@@ -69,6 +69,7 @@ export function describeWrite(request: AdmissionRequest, view: StoreView): Polic
     subresource,
     user,
     isDryRun: request.isDryRun === true,
+    options: request.options,
     object: expand(request.object),
     oldObject: expand(request.stored),
     namespaceObject:
@@ -92,7 +93,7 @@ export function findImpliedDeletion(request: AdmissionRequest, view: StoreView):
   const isDeleting =
     (field !== undefined && field !== 'spec.hold') || after.some((uid) => !before.includes(uid));
   if (!isDeleting) return undefined;
-  const { object: _object, ...rest } = request;
+  const { object: _object, options: _options, ...rest } = request;
   return describeWrite(
     { ...rest, operation: 'delete', place: { ...place, name: metadataOf(stored).name }, stored },
     view,

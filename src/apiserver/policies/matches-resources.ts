@@ -37,21 +37,26 @@ export function selects(selector: LabelSelector | undefined, object: JsonObject 
   return matchesSelector({ ...selector, matchExpressions } as Parameters<typeof matchesSelector>[0], labels); // its operators are validated
 }
 
-function matchesRule(
-  rule: ResourceRule,
-  { kind, operation, place }: Request,
-  matchPolicy = 'Equivalent',
-): boolean {
-  const has = (list: readonly string[] = [], word: string): boolean =>
-    list.includes(word) || list.includes('*');
-  const { scope = '*', resourceNames = [] } = rule;
+function matchesRule(rule: ResourceRule, { kind, operation, place }: Request, matchPolicy?: string): boolean {
+  const { resourceNames = [] } = rule;
+  return (
+    matchesKind(rule, kind, matchPolicy) &&
+    has(rule.operations, operation) &&
+    (resourceNames.length === 0 || resourceNames.includes(place.name))
+  );
+}
+
+export function matchesKind(rule: ResourceRule, kind: Request['kind'], matchPolicy = 'Equivalent'): boolean {
+  const { scope = '*' } = rule;
   return (
     has(rule.resources, kind.plural) &&
-    has(rule.operations, operation) &&
     has(rule.apiGroups, kind.group) &&
     // The versions of a kind differ only in their name, because there is no conversion.
     (matchPolicy === 'Equivalent' || has(rule.apiVersions, kind.version)) &&
-    (scope === '*' || (scope === 'Namespaced') === kind.namespaced) &&
-    (resourceNames.length === 0 || resourceNames.includes(place.name))
+    (scope === '*' || (scope === 'Namespaced') === kind.namespaced)
   );
+}
+
+function has(list: readonly string[] | undefined, word: string): boolean {
+  return list !== undefined && (list.includes(word) || list.includes('*'));
 }

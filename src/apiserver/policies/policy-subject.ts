@@ -12,6 +12,7 @@ export interface PolicySubject {
   readonly subresource?: string | undefined;
   readonly user: User;
   readonly isDryRun: boolean;
+  readonly options?: JsonObject | undefined;
   readonly object: JsonObject | undefined;
   readonly oldObject: JsonObject | undefined;
   /** Absent for a cluster-scoped object. */

@@ -86,6 +86,62 @@ describe('apiserver: admission policies', () => {
     }
   });
 
+  it('refuses a rule that can match nothing, and says what to write', async () => {
+    const ofMuster = { apiGroups: ['muster.dev'] };
+    for (const rule of [
+      { ...buildRule('instance'), ...ofMuster },
+      { ...buildRule('instances'), ...ofMuster, scope: 'Cluster' },
+      { ...buildRule('instances'), apiGroups: [''] },
+      { ...buildRule('pods'), apiGroups: [''] },
+    ]) {
+      const match = { resourceRules: [rule] };
+      for (const [path, object] of [
+        [policiesPath, buildPolicy('p', { ...small, matchConstraints: match })],
+        [bindingsPath, buildBinding('p', { matchResources: match })],
+      ])
+        assert.match(
+          (await api.send('POST', path, object)).body.message,
+          /no effect.*resources: \[instances\]/,
+        );
+    }
+    await bind({
+      ...small,
+      matchConstraints: { resourceRules: [{ ...buildRule('widgets'), apiGroups: ['example.org'] }] },
+    });
+  });
+
+  it('takes a field of the null oldObject for absent, also where it ignores errors', async () => {
+    const unlocked =
+      "oldObject.?metadata.?labels[?'locked'].orValue('') != 'true' && !oldObject[?'a'].hasValue()";
+    await bind({ validations: [{ expression: unlocked }] });
+    const owned = "has(oldObject.spec) || 'owner' in object.metadata.labels";
+    await bind({ failurePolicy: 'Ignore', validations: [{ expression: owned }] }, {}, 'owned');
+    assert.equal((await create('Instance', 'a', { image: 'i' }, { owner: 'ann' })).code, 201);
+    assert.equal((await create('Instance', 'b', { image: 'i' }, { tier: 'db' })).code, 422);
+  });
+
+  it("sees the request's options", async () => {
+    await create('Instance', 'a', { image: 'i' });
+    const forbidden = {
+      propagationPolicy: "'Orphan'",
+      gracePeriodSeconds: 0,
+      fieldManager: "'x'",
+      purge: true,
+    };
+    await bind({
+      matchConstraints: { resourceRules: [buildRule('instances', ['*'])] },
+      validations: Object.entries(forbidden).map(([name, value]) => ({
+        expression: `!has(request.options.${name}) || request.options.${name} != ${value}`,
+      })),
+    });
+    const path = `${own('instances')}/a`;
+    assert.equal((await patch(`${path}?fieldManager=x`, { spec: { description: 'd' } })).code, 422);
+    assert.equal((await api.send('DELETE', path, { propagationPolicy: 'Orphan' })).code, 422);
+    for (const query of ['orphanDependents=true', 'gracePeriodSeconds=0', 'purge=true'])
+      assert.equal((await api.send('DELETE', `${path}?${query}`)).code, 422, query);
+    assert.equal((await api.send('DELETE', path)).code, 200);
+  });
+
   it('sees an instance with its profiles, and checks it again when a profile is changed or created', async () => {
     await bind(small);
     await create('Profile', 'big', { resources: { memory: '2GiB' } });

@@ -149,8 +149,12 @@ export const policyCases: readonly PolicyCase[] = [
     answer: denied,
   },
   { what: 'another operation', policy: matching({}, { operations: ['DELETE'] }), answer: admitted },
-  { what: 'another group', policy: matching({}, { apiGroups: ['apps'] }), answer: admitted },
-  { what: 'another scope', policy: matching({}, { scope: 'Cluster' }), answer: admitted },
+  { what: 'another group', policy: matching({}, { apiGroups: ['example.org'] }), answer: admitted },
+  {
+    what: 'another scope',
+    policy: matching({}, { scope: 'Cluster', resources: ['*'], resourceNames: ['subject'] }),
+    answer: admitted,
+  },
   { what: 'another name', policy: matching({}, { resourceNames: ['other'] }), answer: admitted },
   {
     what: 'an excluded name',

@@ -24,7 +24,12 @@ import type { ObjectResult, ResourceContext } from '../resource-context.ts';
 import { withoutUnsetFields } from './unset-fields.ts';
 import { restoreObject } from './restore-object.ts';
 import { trackUpdate } from './track-update.ts';
-import { type WriteOptions, parseWriteOptions, reportFieldValidation } from './write-options.ts';
+import {
+  type WriteOptions,
+  parseWriteOptions,
+  listSentOptions,
+  reportFieldValidation,
+} from './write-options.ts';
 import { markIfExpired } from './mark-if-expired.ts';
 
 const maxGenerateAttempts = 8;
@@ -101,7 +106,14 @@ async function insertOnce(
   await exchange.pace();
   validateObject(kind, prepared, undefined, exchange.warnings);
   await exchange.pace();
-  const admission = { operation: 'create', kind, place, user, declaredBy: writer.manager } as const;
+  const admission = {
+    operation: 'create',
+    kind,
+    place,
+    user,
+    declaredBy: writer.manager,
+    options: listSentOptions(exchange.url.searchParams),
+  } as const;
   const accepted = admitWrite({ ...admission, object: prepared, exchange, isDryRun: options.isDryRun }, deps);
   const {
     object: admitted,

@@ -14,6 +14,8 @@ export interface DeleteOptions {
   readonly uid?: string;
   readonly resourceVersion?: string;
   readonly propagationPolicy?: PropagationPolicy;
+  /** The options as a policy sees them. */
+  readonly sent?: JsonObject;
 }
 
 const policies = ['Background', 'Foreground', 'Orphan'] as const;
@@ -31,12 +33,26 @@ export function parseDeleteOptions(given: JsonObject, query: URLSearchParams): D
   const { uid, resourceVersion } = preconditions;
   const dryRun = Array.isArray(given['dryRun']) ? given['dryRun'].map(String) : [];
   const policy = parsePolicy(given, query);
-  return {
-    isDryRun: parseDryRun([...dryRun, ...query.getAll('dryRun')], 'DeleteOptions'),
-    ...(parsePurge(query) && { purge: true }),
+  const required = {
     ...(typeof uid === 'string' ? { uid } : {}),
     ...(typeof resourceVersion === 'string' ? { resourceVersion } : {}),
+  };
+  const effects = {
+    ...(parsePurge(query) && { purge: true as const }),
     ...(policy === undefined ? {} : { propagationPolicy: policy }),
+  };
+  const gracePeriodSeconds = Number(given['gracePeriodSeconds'] ?? query.get('gracePeriodSeconds') ?? NaN);
+  const isOrphanGiven = (given['orphanDependents'] ?? query.get('orphanDependents') ?? '') !== '';
+  return {
+    isDryRun: parseDryRun([...dryRun, ...query.getAll('dryRun')], 'DeleteOptions'),
+    ...required,
+    ...effects,
+    sent: {
+      ...effects,
+      ...(Object.keys(required).length > 0 && { preconditions: required }),
+      ...(Number.isInteger(gracePeriodSeconds) && { gracePeriodSeconds }),
+      ...(isOrphanGiven && { orphanDependents: policy === 'Orphan' }),
+    },
   };
 }
 

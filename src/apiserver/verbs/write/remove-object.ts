@@ -51,7 +51,8 @@ async function removeOnce(deps: WriteDeps, removal: Removal, signal: AbortSignal
   const { entry, stored } = requireStoredObject(deps, kind, place);
   checkPreconditions(kind, options, stored);
   const { exchange } = removal;
-  admitDelete({ operation: 'delete', kind, place, user, stored, exchange, isDryRun: options.isDryRun }, deps);
+  const asked = { exchange, isDryRun: options.isDryRun, options: options.sent };
+  admitDelete({ operation: 'delete', kind, place, user, stored, ...asked }, deps);
   const tombstone = prepareDeclaredDeletion(deps, removal, stored);
   const marked = markForDeletion(kind, stored, options.propagationPolicy, deps.clock.now());
   const deletion = {

@@ -24,7 +24,7 @@ import type { NamespacedName } from '../../registry/storage-key.ts';
 import type { JsonObject } from '../../../base/json-object.ts';
 import type { ObjectResult, ResourceContext } from '../resource-context.ts';
 import { forecastWarnings } from './forecast-warnings.ts';
-import { type WriteOptions, reportFieldValidation } from './write-options.ts';
+import { type WriteOptions, listSentOptions, reportFieldValidation } from './write-options.ts';
 import { listWrittenFields } from '../../audit/changed-fields.ts';
 import { withoutUnsetFields } from './unset-fields.ts';
 
@@ -77,6 +77,7 @@ export async function replaceObject(
     declaredBy: declared.writer.manager,
     exchange,
     isDryRun: options.isDryRun,
+    options: listSentOptions(exchange.url.searchParams),
   };
   const { conditions, companions, ...accepted } = admitWrite({ operation: 'update', ...admission }, deps);
   const admitted = finishDeclaredUpdate(deps, context, declared, { stored, object: accepted.object });

@@ -24,6 +24,12 @@ export function parseWriteOptions(query: URLSearchParams, optionsKind: string): 
   };
 }
 
+/** Returns the options as a policy sees them: only those that the client has sent. */
+export function listSentOptions(query: URLSearchParams): Readonly<Record<string, string>> {
+  const sent = ['fieldManager', 'fieldValidation'].map((name) => [name, query.get(name) ?? ''] as const);
+  return Object.fromEntries(sent.filter(([, value]) => value !== ''));
+}
+
 export function parseDryRun(values: readonly string[], optionsKind: string): boolean {
   const given = values.filter((value) => value !== '');
   if (given.some((value) => value !== 'All')) {
