@@ -42,8 +42,7 @@ export interface LeaderAndFollowerRoles {
   readonly assignedRoles: AssignedRoles;
 }
 
-// A new leader waits for the previous leader's lease to expire, so all members must use the same value, across releases
-// too.
+// A new leader waits for the previous leader's lease to expire, so no release may raise this.
 const defaultLeaseMs = 100;
 const leaseLatencies = 5;
 // With this default, clusters of up to nine members use no hubs (members that relay for the leader). The extra hop costs a
@@ -69,7 +68,7 @@ export function createLeaderAndFollowerRoles(
     clock,
     logger,
     counters: deps.counters,
-    leaseMs: chooseLeaseMs(options.timing),
+    ...chooseLeases(options.timing),
     compaction: deps.compaction,
     findRefusal: deps.findRefusal,
     restartNode: () => engine.restart(),
@@ -131,6 +130,11 @@ export function createLeaderAndFollowerRoles(
   return { keeper, server, leaderLink, assignedRoles };
 }
 
-function chooseLeaseMs({ readLeaseMs, networkLatencyMs }: ConsensusOptions['timing'] = {}): number {
-  return readLeaseMs ?? (networkLatencyMs === undefined ? defaultLeaseMs : networkLatencyMs * leaseLatencies);
+function chooseLeases({ readLeaseMs, networkLatencyMs }: ConsensusOptions['timing'] = {}): Readonly<
+  Record<'leaseMs' | 'othersLeaseMs', number>
+> {
+  const usualMs = networkLatencyMs === undefined ? defaultLeaseMs : networkLatencyMs * leaseLatencies;
+  const leaseMs = readLeaseMs ?? usualMs;
+  // A member without a lease, such as a VM, can succeed one that has it.
+  return { leaseMs, othersLeaseMs: Math.max(leaseMs, usualMs) };
 }

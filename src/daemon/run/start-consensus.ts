@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import type { Member } from '../../api/generated/member.ts';
 import { members } from '../../api/generated/resources.ts';
 import { viewStore } from '../../apiserver/admission/store-view.ts';
@@ -10,6 +11,7 @@ import { describeError } from '../../base/describe-error.ts';
 import type { RoleSource } from '../../consensus/membership/assigned-roles.ts';
 import { writeConfig } from '../../membership/files/config.ts';
 import { OperatorError } from '../../base/operator-error.ts';
+import { chooseTiming } from './choose-timing.ts';
 import type { MemberContext } from './member-context.ts';
 import { chooseListenAddress } from '../../membership/addresses/choose-listen-address.ts';
 
@@ -38,7 +40,7 @@ export async function openConsensus(context: MemberContext): Promise<Consensus> 
       keptPrefixes,
       assignedRoles,
       readRole: (store, other) => viewStore(store).get(members, { name: other })?.status?.databaseRole,
-      ...(config.timing === undefined ? {} : { timing: config.timing }),
+      timing: chooseTiming(config.timing, await readFile('/proc/cpuinfo', 'utf8')),
       clock,
       logger: logger.child({ part: 'consensus' }),
     });

@@ -21,6 +21,7 @@ export interface LeadershipManagerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly leaseMs: number;
+  readonly othersLeaseMs: number;
   readonly compaction: CompactionLimits;
   readonly counters: StoreCounters;
   readonly findRefusal: FindRefusal;

@@ -21,6 +21,8 @@ export interface LeadingTermOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly leaseMs: number;
+  /** The longest lease that an earlier leader may have had. */
+  readonly othersLeaseMs: number;
   readonly compaction: CompactionLimits;
   readonly counters: StoreCounters;
   readonly findRefusal: FindRefusal;
@@ -86,7 +88,10 @@ export class LeadingTerm implements CommitTarget {
       // Some SQLite builds overwrite deleted content with zeros. Every page that compaction frees would then go through
       // Raft again, at about 1.2 MB per thousand rows.
       await database.query('PRAGMA secure_delete = OFF', [], deadline.signal);
-      const { term, provenAtMs } = await startLeaderTerm(database, options.state, options);
+      const { term, provenAtMs } = await startLeaderTerm(database, options.state, {
+        clock: options.clock,
+        leaseMs: options.othersLeaseMs,
+      });
       return new LeadingTerm(options, database, provenAtMs, term);
     } catch (error) {
       database.close();
