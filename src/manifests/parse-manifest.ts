@@ -10,6 +10,7 @@ import type { EventStream } from '../documents/read-yaml-events.ts';
 import { describeEncryptedFile } from '../documents/sops/find-ciphertext.ts';
 import { toJson, toJsonAsKubectl, type UnknownKey } from '../documents/to-json.ts';
 import { describeUnknownKey } from '../documents/unknown-key.ts';
+import { concealProblem, mayHoldSecret } from './conceal-secret.ts';
 import { refuseEncrypted, type ManifestDocuments } from './decrypt-manifest.ts';
 import type { FindSchema } from './schemas.ts';
 
@@ -80,7 +81,8 @@ export function readManifestDocuments(
   } catch (error) {
     if (!(error instanceof DocumentError)) throw error;
     budget.chars = chars;
-    return damage ?? error.remark;
+    const isConcealed = manifest.isChosen !== true && mayHoldSecret(text);
+    return damage ?? (isConcealed ? concealProblem(error.remark) : error.remark);
   }
 }
 
@@ -110,6 +112,11 @@ export function readObjects(
     return {
       line: node.line,
       ...reading,
+      ...(kind === 'Secret' &&
+        !isAsKubectl && {
+          warnings: reading.warnings.map(concealProblem),
+          unknownKeys: reading.unknownKeys.map(concealProblem),
+        }),
       ...(isAsKubectl && { value: toJsonAsKubectl({ ...node, entries }) }),
     };
   });

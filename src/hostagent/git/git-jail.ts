@@ -26,6 +26,8 @@ export interface JailedStep {
   readonly isBase64?: true;
   /** A host file that is mounted as `/program`. */
   readonly program?: string;
+  /** Replaces the program's own message. */
+  readonly conceal?: ((said: string) => string) | undefined;
 }
 
 /** The jail of one fetch, with its own user. Results leave it only through standard output. */
@@ -90,7 +92,7 @@ export async function openGitJail(
         const trouble = gate?.findTrouble();
         const why =
           trouble === undefined
-            ? explain(error, listCredentialsToRedact(request.secret))
+            ? explain(error, listCredentialsToRedact(request.secret), step)
             : describeError(trouble);
         throw new GitError(step.reason, `${step.doing}: ${why}`);
       }
@@ -122,11 +124,16 @@ async function furnish(home: string, user: number, files: Readonly<Record<string
   }
 }
 
-function explain({ code, message, failed }: HostError, hidden: readonly string[]): string {
+function explain(
+  { code, message, failed }: HostError,
+  hidden: readonly string[],
+  { conceal }: Pick<JailedStep, 'conceal'>,
+): string {
   if (code === 'Timeout') return `it took longer than ${gitJailLimits.seconds} s`;
   if (failed?.exitCode === undefined && message.includes('bytes of output'))
     return `it exceeds ${gitJailLimits.outputMiB} MiB`;
   const said = hidden.reduce((text, secret) => text.replaceAll(secret, '***'), failed?.stderrTail ?? message);
+  if (conceal !== undefined) return conceal(said);
   // These are git's only messages when the kernel kills the process that writes the pack for exceeding the file size limit.
   if (
     /index-pack died of signal 25|invalid index-pack output/.test(said) &&

@@ -16,7 +16,7 @@ interface Entry {
 type Run = (
   doing: string,
   words: readonly string[],
-  more?: Pick<JailedStep, 'input' | 'isBase64' | 'program'>,
+  more?: Pick<JailedStep, 'conceal' | 'input' | 'isBase64' | 'program'>,
 ) => Promise<string>;
 
 const kustomizations = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
@@ -118,10 +118,21 @@ async function build(
   { program, commit, path }: Readonly<Record<'commit' | 'path' | 'program', string>>,
 ): Promise<string> {
   const script = `mkdir tree git/info && cp /etc/attributes git/info && cd tree && export GIT_WORK_TREE=. &&
-    git read-tree "$0" && git checkout-index -z --stdin`;
+    git read-tree "$0" && git checkout-index -z --stdin && { grep -rqi secret . && echo found || true; }`;
   const input = files.map(({ file }) => `${file}\0`).join('');
-  await run('checking out its files', ['sh', '-c', script, commit], { input });
+  const hasSecret = (await run('checking out its files', ['sh', '-c', script, commit], { input })) !== '';
+  const conceal = hasSecret ? (said: string): string => locateFailure(said, files) : undefined;
   const verb = program.endsWith('kubectl') ? 'kustomize' : 'build';
   const doing = 'running kustomize, without network or plugins';
-  return run(doing, ['/program', verb, posix.join('/disk/tree', path)], { program });
+  return run(doing, ['/program', verb, posix.join('/disk/tree', path)], { program, conceal });
+}
+
+/** Kustomize quotes the objects, literals and lines that it rejects, and viewers can read the result. */
+function locateFailure(said: string, files: readonly Entry[]): string {
+  const words = new Set(said.split(/[\s'":,]+/).map((word) => posix.basename(word)));
+  const named = files.filter(({ file }) => words.has(posix.basename(file))).map(({ file }) => file);
+  const places = [...named.slice(0, 3), ...(/\bline \d{1,5}(?=:)/.exec(said) ?? [])];
+  const where = places.length === 0 ? '' : ` (${sanitizeAndTruncateLine(places.join(', '), 400)})`;
+  const what = said.includes('no such file') ? 'a file is missing' : 'it failed';
+  return `${what}${where}; its message may quote a Secret, so run "kubectl kustomize" on your checkout to see it`;
 }

@@ -258,6 +258,25 @@ describe('hostagent/git', () => {
     await refuses(fetch({ path: 'live' }), 'CommitRefused', /lstat live\/gone\.yaml: no such file/);
   });
 
+  it("gives only the place of kustomize's error if that may quote a Secret", async () => {
+    const secretGenerator = [{ name: 'a', literals: ['sesame'] }];
+    await repository.commit({ 'live/kustomization.yaml': JSON.stringify({ secretGenerator }) });
+    await refuses(
+      fetch({ path: 'live' }),
+      'CommitRefused',
+      /plugins: it failed; its message may quote a Secret/,
+    );
+    await repository.commit({
+      'live/kustomization.yaml': 'resources: [db.yaml]',
+      'live/db.yaml': 'kind: Secret\nstringData:\n  password: *sesame\n',
+    });
+    await refuses(
+      fetch({ path: 'live' }),
+      'CommitRefused',
+      /plugins: it failed \(live\/db.yaml[^)]*\); its message may quote a Secret/,
+    );
+  });
+
   it('reports that the host has no program to build a kustomization', async () => {
     await repository.commit({ 'kustomization.yaml': '' });
     builders.splice(0, 1, '/nowhere/kustomize');
