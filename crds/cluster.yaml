@@ -310,7 +310,7 @@ spec:
                 gitServers:
                   description: >-
                     Servers outside the public Internet from which GitRepositories in all namespaces may be fetched. Passwords are
-                    sent over http:// only to these.
+                    sent over http:// only to these. A repository in muster-system needs no entry.
                   type: array
                   maxItems: 100
                   x-kubernetes-list-type: set

@@ -64,7 +64,7 @@ export interface ClusterSpec {
   joinTokenExpiry?: string | undefined;
   placement?: ClusterPlacement | undefined;
   /**
-   * Servers outside the public Internet from which GitRepositories in all namespaces may be fetched. Passwords are sent over http:// only to these.
+   * Servers outside the public Internet from which GitRepositories in all namespaces may be fetched. Passwords are sent over http:// only to these. A repository in muster-system needs no entry.
    *
    * @maxItems 100
    */

@@ -6,6 +6,7 @@ import type { ControllerContext, ControllerDeps } from './controller-context.ts'
 import { cleanUpDefinitions } from './definition.ts';
 import { createEventExpiry } from './event.ts';
 import { collectGarbage } from './garbage-collector.ts';
+import { hideTombstones, removeSiteServer } from './migrations.ts';
 import { finalizeTerminatingNamespaces } from './namespace.ts';
 import { createOwnershipIndex } from './ownership-index.ts';
 import { recountQuotaUsage } from './resource-quota.ts';
@@ -56,6 +57,8 @@ async function runControllers(deps: ControllerDeps, term: number, signal: AbortS
     open(createEventExpiry(store)).expireEvents,
     open(createTokenSecrets(store)).reconcileTokenSecrets,
     createSessionSweep(),
+    hideTombstones,
+    removeSiteServer,
   ];
   while (!signal.aborted) {
     const woken = waker.next(signal);

@@ -1,11 +1,14 @@
 // A tombstone keeps the manifest of an object that Muster has deleted from creating it again. The tombstones of one kind and
-// namespace share a ConfigMap in muster-system, where tenants cannot forge one, and where their number has a limit.
-import { configMaps, namespaces, type ConfigMap } from '../../api/builtin.ts';
+// namespace share a ConfigMap in muster-system, where tenants cannot forge one, and where their number has a limit. Those
+// of Secrets share a Secret, because a viewer could test guesses against their digests.
+import { configMaps, namespaces, secrets, type ConfigMap, type Secret } from '../../api/builtin.ts';
+import { hasFeature } from '../../api/cluster/features.ts';
 import { notRecreatedCause } from '../../api/declared/refusals.ts';
+import { decodeSecretText, encodeSecretText } from '../../api/formats/secret-text.ts';
 import { tombstoneRules } from '../../api/generated/own-writes.ts';
-import { instances, snapshots } from '../../api/generated/resources.ts';
+import { clusters, instances, snapshots } from '../../api/generated/resources.ts';
 import { musterGroup, musterVersion } from '../../api/meta.ts';
-import { managedByLabel, managedByMuster, systemNamespace } from '../../api/names.ts';
+import { clusterName, managedByLabel, managedByMuster, systemNamespace } from '../../api/names.ts';
 import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { isJsonObject, parseJson, valueAt, type JsonObject } from '../../base/json-object.ts';
 import type { AdmissionResult, WriteDeps } from '../admission/admission-rule.ts';
@@ -136,7 +139,7 @@ function mayBeBuried({ served: { group, kind } }: ResourceKind): boolean {
   return (group === musterGroup || group === '') && buriedKinds.has(kind);
 }
 
-function nameConfigMap(plural: string, { namespace }: NamespacedName): Required<NamespacedName> {
+function nameHolder(plural: string, { namespace }: NamespacedName): Required<NamespacedName> {
   return {
     namespace: systemNamespace,
     name: ['tombstones', plural, namespace].filter(Boolean).join('.'),
@@ -159,13 +162,38 @@ function readTombstones(
 }
 
 function readStored(view: StoreView, plural: string, place: NamespacedName): readonly Tombstone[] {
-  const found = view.get<ConfigMap>(configMaps, nameConfigMap(plural, place));
+  const name = nameHolder(plural, place);
+  const hidden = isHidden(view, plural) ? view.get<Secret>(secrets, name) : undefined;
+  const found = hidden ?? view.get<ConfigMap>(configMaps, name);
   if (found === undefined) return [];
   // The garbage collector may not yet have deleted those of an earlier namespace with this name.
   const owner = place.namespace === undefined ? undefined : view.get(namespaces, { name: place.namespace });
   if (found.metadata.ownerReferences?.[0]?.uid !== owner?.metadata.uid) return [];
-  const list = parseJson(found.data?.[dataKey] ?? '');
+  const text = found.data?.[dataKey] ?? '';
+  const list = parseJson(hidden === undefined ? text : decodeSecretText(text));
   return Array.isArray(list) ? list.filter(isTombstone) : [];
+}
+
+function isHidden(view: StoreView, plural: string): boolean {
+  return (
+    plural === secrets.plural &&
+    hasFeature(view.get(clusters, { name: clusterName })?.status, 'privateTombstones')
+  );
+}
+
+/** Returns the writes that move the tombstones of Secrets out of the ConfigMaps that levels below 8 use. */
+export function listHidingWrites(deps: TombstoneDeps): readonly Companions[] {
+  const kind = deps.registry.find('', 'v1', secrets.plural);
+  if (kind === undefined || !isHidden(viewStore(deps.store), secrets.plural)) return [];
+  const prefix = `${storageKey(prefixOf(configMaps), nameHolder(secrets.plural, { name: '' }))}.`;
+  return deps.store.range(prefix).entries.map(({ key, revision }) => {
+    const place = { namespace: key.slice(prefix.length), name: '' };
+    const { companions, conditions } = writeTombstones(deps, kind, place, readTombstones(deps, kind, place));
+    return {
+      companions: [...companions, { kind: 'delete', key }],
+      conditions: [...conditions, { key, revision }],
+    };
+  });
 }
 
 /** An administrator may have edited the ConfigMap. */
@@ -181,10 +209,11 @@ function writeTombstones(
   place: NamespacedName,
   tombstones: readonly Tombstone[],
 ): Companions {
-  const configMapKind = registry.find('', 'v1', configMaps.plural);
-  if (configMapKind === undefined) return noCompanions;
-  const name = nameConfigMap(kind.served.plural, place);
-  const key = storageKey(prefixOf(configMaps), name);
+  const holder = isHidden(viewStore(store), kind.served.plural) ? secrets : configMaps;
+  const holderKind = registry.find('', 'v1', holder.plural);
+  if (holderKind === undefined) return noCompanions;
+  const name = nameHolder(kind.served.plural, place);
+  const key = storageKey(holderKind.prefix, name);
   const entry = store.get(key);
   const conditions = [{ key, revision: entry?.revision ?? 0 }];
   if (tombstones.length === 0) return { companions: [{ kind: 'delete', key }], conditions };
@@ -199,13 +228,12 @@ function writeTombstones(
       ],
     }),
   };
-  const data = { [dataKey]: encodeNewest(tombstones) };
-  const fresh = prepareCreate(configMapKind, { metadata, data }, name, clock.now()).object;
-  const { uid, creationTimestamp } = metadataOf(
-    entry === undefined ? fresh : configMapKind.codec.decode(entry),
-  );
+  const text = encodeNewest(tombstones);
+  const data = { [dataKey]: holder === secrets ? encodeSecretText(text) : text };
+  const fresh = prepareCreate(holderKind, { metadata, data }, name, clock.now()).object;
+  const { uid, creationTimestamp } = metadataOf(entry === undefined ? fresh : holderKind.codec.decode(entry));
   const object = { ...fresh, metadata: { ...metadataOf(fresh), uid, creationTimestamp } };
-  return { companions: [{ kind: 'put', key, value: configMapKind.codec.encode(object) }], conditions };
+  return { companions: [{ kind: 'put', key, value: holderKind.codec.encode(object) }], conditions };
 }
 
 function encodeNewest(tombstones: readonly Tombstone[]): string {

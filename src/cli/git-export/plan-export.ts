@@ -1,3 +1,4 @@
+import { listChosenServers } from '../../api/cluster/git-servers.ts';
 import { clusters, images, instances, storageVolumes } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { lxdImageMetadataAnnotation } from '../../api/names.ts';
@@ -40,11 +41,10 @@ export function planExport(items: readonly ExportItem[], defaults: readonly Kube
   );
   const initialOf = new Map(initials.map((object) => [identify(object), object]));
   const imageKeys = new Set(chosen.flatMap(({ object }) => (isKind(object, images) ? [keyOf(object)] : [])));
-  const ownUrls = repositories.replaced.map(({ spec }) => spec.url);
   const cleaned = chosen.map((item) => ({
     rule: item.rule,
     live: item.object,
-    object: withoutServers(withoutUsedOrigin(cleanObject(item), imageKeys), ownUrls),
+    object: withoutServers(withoutUsedOrigin(cleanObject(item), imageKeys), item.object),
   }));
   const isUnusedCache = createCacheFinder(cleaned.map(({ object }) => object));
   const manifests = cleaned
@@ -87,10 +87,10 @@ function lacksSource(object: KubernetesObject): boolean {
   return type !== 'virtual-machine' && image === undefined && from === undefined;
 }
 
-/** Drops the entries of `gitServers` that `muster init` has added for a repository that the export replaces. */
-function withoutServers(object: KubernetesObject, urls: readonly string[]): KubernetesObject {
-  if (!isKind(object, clusters)) return object;
-  const gitServers = object.spec?.gitServers?.filter((url) => !urls.includes(url)) ?? [];
+/** Drops the entries of `gitServers` that do not count, because a manifest would put them in force. */
+function withoutServers(object: KubernetesObject, live: KubernetesObject): KubernetesObject {
+  if (!isKind(object, clusters) || !isKind(live, clusters)) return object;
+  const gitServers = listChosenServers(live);
   if (gitServers.length === 0) return withoutFields(object, ['spec.gitServers']);
   const cluster = { ...object, spec: { ...object.spec, gitServers } };
   return cluster;

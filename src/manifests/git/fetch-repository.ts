@@ -1,6 +1,7 @@
 import { secrets } from '../../api/builtin.ts';
 import { GitError, syncRequestAnnotation, type GitFetcher } from '../../api/cluster/git.ts';
 import { decodeSecretText } from '../../api/formats/secret-text.ts';
+import { listAllowedServers } from '../../api/cluster/git-servers.ts';
 import type { GitRepository } from '../../api/generated/git-repository.ts';
 import { clusters } from '../../api/generated/resources.ts';
 import { clusterName } from '../../api/names.ts';
@@ -33,7 +34,8 @@ export async function fetchRepository(
   };
   const content = fetched?.asked === asked ? fetched.content : undefined;
   const known = (content ?? (kept?.stored.asked === asked ? kept.stored.content : undefined))?.commit.id;
-  const servers = await readServers(clusterApi, signal);
+  const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
+  const servers = listAllowedServers(cluster, repository);
   const secret = await readSecret(clusterApi, repository, signal);
   try {
     if (secret === undefined)
@@ -50,13 +52,6 @@ export async function fetchRepository(
       error: error instanceof GitError ? error : new GitError('FetchFailed', describeError(error)),
     };
   }
-}
-
-async function readServers(
-  clusterApi: FetchDeps['clusterApi'],
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  return (await clusterApi.get(clusters, { name: clusterName }, signal))?.spec?.gitServers ?? [];
 }
 
 async function readSecret(

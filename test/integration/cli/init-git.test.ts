@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { secrets } from '../../../src/api/builtin.ts';
+import { listAllowedServers } from '../../../src/api/cluster/git-servers.ts';
 import { decodeSecretText } from '../../../src/api/formats/secret-text.ts';
 import { clusters, gitRepositories, storagePools } from '../../../src/api/generated/resources.ts';
 import { createKeyText } from '../../../src/backup/encryption.ts';
@@ -14,6 +15,7 @@ import { neverAborted } from '../../support/build-objects.ts';
 import { tryMuster } from '../../support/clients/run-muster.ts';
 import { DaemonCluster, runMusterd } from '../../support/members/daemon-cluster.ts';
 import { startGitServer, type GitServer, type TestRepository } from '../../support/servers/git-server.ts';
+import { eventually } from '../../support/eventually.ts';
 
 const password = 'open-sesame-7';
 
@@ -90,15 +92,31 @@ describe('cli/init: a repository', function () {
     assert.equal((await api.get(storagePools, { name: 'local' }, neverAborted))?.spec.driver, 'btrfs');
     const stored = await api.get(secrets, { ...siteRepository, name: 'site-age-key' }, neverAborted);
     assert.equal(decodeSecretText(stored?.data?.['site.agekey']), key);
-    assert.deepEqual((await readServers())?.toSorted(), [repository.url, 'https://git.lan/']);
+    assert.deepEqual(await readServers(), ['https://git.lan/']);
   });
 
-  it('takes a preseed, and keeps its server allowed when Git declares the Cluster without it', async () => {
+  it('removes the entry that 0.6.0 added to gitServers, which let every namespace fetch the site', async () => {
+    const patch = { spec: { gitServers: ['https://git.lan/', repository.url] } };
+    const old = await api.mergePatch(
+      clusters,
+      { name: 'cluster' },
+      patch,
+      { fieldManager: 'muster-init' },
+      neverAborted,
+    );
+    const tenant = { metadata: { name: 'a', namespace: 'default' }, spec: { url: repository.url } };
+    assert.deepEqual(listAllowedServers(old, tenant), ['https://git.lan/']);
+    await eventually('its removal', 10_000, async () =>
+      assert.deepEqual(await readServers(), ['https://git.lan/']),
+    );
+  });
+
+  it('takes a preseed, and needs no entry in gitServers', async () => {
     await repository.commit({ 'live/cluster.yaml': declare('Cluster', 'cluster', { maxStandby: 1 }) });
     const preseed = { cluster: { enabled: true, server_name: 'n1' }, git: { url: repository.url } };
     const { code, output } = await init('--preseed -', JSON.stringify(preseed));
     assert.equal(code, 0, output);
-    assert.deepEqual(await readServers(), [repository.url]);
+    assert.deepEqual(await readServers(), undefined);
   });
 
   it('leaves the repository of a restored store suspended', async () => {

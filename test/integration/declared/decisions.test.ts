@@ -18,6 +18,7 @@ import {
 } from '../../../src/runtime/create-cluster-api.ts';
 import { startTestApiServer, type TestApiServer, type TestTls } from '../../support/apiserver/api-server.ts';
 import { createKubectl, type Kubectl } from '../../support/clients/run-kubectl.ts';
+import { eventually } from '../../support/eventually.ts';
 import { takeUnlistedWrites } from '../../support/fail-on-unlisted-writes.ts';
 
 const { signal } = new AbortController();
@@ -333,6 +334,38 @@ describe("the API server: manifests and Muster's decisions", function () {
     await write(controller, networkForwards, manifest, { spec: { description: 'theirs' } });
     assert.deepEqual(takeUnlistedWrites(), ['controller wrote NetworkForward spec.description of tool']);
     assert.equal((await applyAs('tool', networkForwards, manifest)).spec.description, 'theirs');
+  });
+
+  it('moves the tombstones of Secrets out of the sight of viewers at level 8, where they still hold', async () => {
+    const setLevel = async (featureLevel: number) => {
+      const cluster = await applyAs('tool', clusters, build(clusters, { spec: {} }, { name: 'cluster' }));
+      await controller.mergePatch(
+        clusters,
+        cluster.metadata,
+        { status: { featureLevel } },
+        { subresource: 'status' },
+        signal,
+      );
+    };
+    async function revoke(name: string) {
+      const manifest = build(
+        secrets,
+        { data: { password: btoa('leaked') } },
+        { namespace: 'muster-system', name },
+      );
+      await applyAs('tool', secrets, manifest);
+      await controller.delete(secrets, manifest.metadata, { tombstone: { cause: 'Revoked' } }, signal);
+      return manifest;
+    }
+    const place = { namespace: 'muster-system', name: 'tombstones.secrets.muster-system' };
+    await setLevel(7);
+    const before = await revoke('earlier');
+    assert(await admin.get(configMaps, place, signal));
+    await setLevel(8);
+    await eventually('the move', 10_000, async () => assert(!(await admin.get(configMaps, place, signal))));
+    for (const manifest of [before, await revoke('later')])
+      await assert.rejects(applyAs('tool', secrets, manifest), /used up or revoked/);
+    assert.equal(await admin.get(configMaps, place, signal), undefined);
   });
 
   it('leaves no tombstone of an object without a manifest', async () => {

@@ -5,3 +5,5 @@ metadata:
 spec:
   # After a minute without its host, an instance starts from its standby copy.
   healingThresholdSeconds: 60
+  # For the shop's own GitRepository, if the server is private. Every namespace can then try to fetch it, so require a login.
+  gitServers: [https://git.example.org/site.git]

@@ -2,11 +2,9 @@ import { configMaps } from '../../../api/builtin.ts';
 import { suspendedByRestoreCondition } from '../../../api/cluster/restored-repository.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { inventoryName } from '../../../api/declared/inventory.ts';
-import { clusters, gitRepositories } from '../../../api/generated/resources.ts';
-import { clusterName } from '../../../api/names.ts';
+import { gitRepositories } from '../../../api/generated/resources.ts';
 import { keyOf } from '../../../api/resource.ts';
 import { describeError } from '../../../base/describe-error.ts';
-import { retryOnConflict } from '../../../runtime/retry-on-conflict.ts';
 import { watchUntil } from '../../../runtime/watch-until.ts';
 import { syncRepository } from '../../git.ts';
 import { withCluster, type ClusterConnection } from '../../shared/cluster-connection.ts';
@@ -47,32 +45,9 @@ async function putRepository(
   await watchUntil(connection, configMaps, inventoryName('default'), (inventory) => inventory);
   for (const object of needs)
     report(`${object.kind} ${keyOf(object)}: ${await putObject(clusterApi, object, signal)}`);
-  if (await allowServer(connection, repository.spec.url))
-    report(`Added to spec.gitServers of the Cluster: ${repository.spec.url}`);
   report(
     `${repository.kind} ${keyOf(repository)}: ${await putObject(clusterApi, repository, signal, patch)}`,
   );
-}
-
-/** Returns whether the URL was missing. The list is a set, so the entry stays when Git declares the Cluster. */
-function allowServer({ clusterApi, signal }: ClusterConnection, url: string): Promise<boolean> {
-  return retryOnConflict(async () => {
-    const cluster = await clusterApi.get(clusters, { name: clusterName }, signal);
-    const allowed = cluster?.spec?.gitServers ?? [];
-    if (allowed.includes(url)) return false;
-    const patch = {
-      metadata: { resourceVersion: cluster?.metadata.resourceVersion },
-      spec: { gitServers: [...allowed, url] },
-    };
-    await clusterApi.mergePatch(
-      clusters,
-      { name: clusterName },
-      patch,
-      { fieldManager: 'muster-init' },
-      signal,
-    );
-    return true;
-  });
 }
 
 async function awaitCommit(connection: ClusterConnection, { report }: StartOptions): Promise<void> {
