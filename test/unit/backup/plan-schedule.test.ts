@@ -20,7 +20,7 @@ function build(spec: Partial<BackupSchedule['spec']>, status: BackupScheduleStat
     apiVersion: 'muster.dev/v1alpha1',
     kind: 'BackupSchedule',
     metadata,
-    spec: { to: '/b', schedule: '0 3 * * *', ...spec },
+    spec: { to: '/b', keySecretName: 'key', schedule: '0 3 * * *', ...spec },
     status,
   };
 }
