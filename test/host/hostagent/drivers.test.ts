@@ -672,7 +672,7 @@ describe('host: hostagent drivers', function () {
       assert.ok(made > 2_000 && made <= 2_048, `it has made ${made}`);
     });
 
-    it('lxc starts a volume of an earlier release, which has the shared ID range', async () => {
+    it('lxc gives IDs of its own to a volume of an earlier release, whose files keep the shared ones', async () => {
       const { host, test } = open();
       const old = { ...volume(), name: 'default_old_1' };
       await host.storage.dir.apply(pool(), { action: 'createVolume', volume: old }, signal);
@@ -684,7 +684,11 @@ describe('host: hostagent drivers', function () {
       await host.instances.apply({ action: 'start', name: spec.name, attachments: {} }, signal);
       const running = await host.instances.observe(spec.name, signal);
       assert.equal(running?.state, 'Running');
-      assert.match(readFileSync(`/proc/${running.pid ?? 0}/uid_map`, 'utf8'), new RegExp(`^ *0 +${base} `));
+      const inside = `/proc/${running.pid ?? 0}`;
+      const [, own, count] = readFileSync(`${inside}/uid_map`, 'utf8').trim().split(/ +/).map(Number);
+      assert.notEqual(own, Number(base));
+      assert.deepEqual([count, statSync(`${inside}/root/bin/busybox`).uid], [65_536, own]);
+      assert.equal(statSync(join(spec.rootfs, 'bin/busybox')).uid, Number(base));
       await host.instances.apply({ action: 'kill', name: spec.name }, signal);
       await host.instances.apply({ action: 'delete', name: spec.name }, signal);
     });
