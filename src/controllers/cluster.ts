@@ -71,8 +71,9 @@ export function createClusterController(
   };
   // The database emits no events, so it is polled. Most polls find no change.
   const isOutdated = ({ spec, status }: Cluster): boolean => {
-    const blockers = status?.upgradeHold && deps.listUpgradeBlockers();
-    if (blockers && !isDeepStrictEqual(blockers, status?.upgradeHold?.blockers ?? [])) return true;
+    const hold = status?.upgradeHold;
+    if (hold !== undefined && !isDeepStrictEqual(deps.listUpgradeBlockers(), hold.blockers ?? []))
+      return true;
     // The end of a hold may be waiting for a heartbeat.
     if (status?.upgradeHold !== undefined && spec?.upgradeHold?.finish?.level === status.upgradeHold.level)
       return true;

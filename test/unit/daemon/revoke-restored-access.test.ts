@@ -42,7 +42,8 @@ function restoreKey(use: Partial<UsedKey> | undefined, rejoining: readonly strin
   ];
   const { operations, revoked } = revokeRestoredAccess(entries, rejoining, 0);
   const [write] = operations;
-  const after = write === undefined ? use && record : JSON.parse(String(write.value));
+  const after =
+    write?.kind === 'put' ? (JSON.parse(Buffer.from(write.value).toString()) as Secret) : use && record;
   const { peer: usedBy, isRevoked = false } = parseUsedKeys(after).get(id) ?? {};
   return { usedBy, isRevoked, revoked };
 }

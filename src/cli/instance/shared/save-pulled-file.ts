@@ -16,7 +16,8 @@ export async function savePulledFile(content: Readable, target: string, mode: nu
   const isPrivate = (mode & 0o004) === 0;
   if (target === '-') {
     if (isPrivate) makeOutputPrivate();
-    return await pipeline(content, process.stdout, { end: false });
+    await pipeline(content, process.stdout, { end: false });
+    return;
   }
   const found = await lstat(target).catch(() => undefined);
   const isOwnOutput = ownOutput.test(target);
@@ -27,7 +28,8 @@ export async function savePulledFile(content: Readable, target: string, mode: nu
     const flags = constants.O_WRONLY | (isOwnOutput ? constants.O_TRUNC : constants.O_NOFOLLOW);
     await using special = await open(target, flags);
     if (isPrivate) makeOutputPrivate(special.fd);
-    return await writeFile(special, content);
+    await writeFile(special, content);
+    return;
   }
   try {
     await using draft = await openDraft(target, mode & 0o777);

@@ -48,7 +48,7 @@ export function addDisasterCommands(program: Command, dataDirOption: () => Optio
     .option(
       '--rejoin <members>',
       'the members that may join again with their pre-shared keys, separated by commas; all other keys of members are revoked',
-      (names: string, earlier: readonly string[] = []) => [...earlier, ...names.split(',')],
+      (names: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), ...names.split(',')],
     )
     .action(async (file: string, flags: RestoreFlags) => {
       const { restoreBackup } = await import('./restore.ts');

@@ -6,7 +6,6 @@ import { clusterLinks } from '../../../../src/api/generated/resources.ts';
 import { findLinkClaimProblem } from '../../../../src/membership/preshared/link-key.ts';
 import {
   claimKey,
-  encodeUsedKeys,
   maxUsedKeys,
   parseUsedKeys,
   updateUsedKeys,
