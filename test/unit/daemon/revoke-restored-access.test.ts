@@ -29,7 +29,8 @@ function restoreKey(use: Partial<UsedKey> | undefined, rejoining: readonly strin
   const member = { kind: 'Member', metadata: { name: 'n2', uid: '2' }, spec: { preSharedKeySecret: 'psk' } };
   const metadata = { namespace: 'muster-system', name: 'psk' };
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata, data: { key: encodeSecretText(createKey()) } };
-  const { id } = parseDeclaredKey(member, secret);
+  const declared = parseDeclaredKey(member, secret);
+  const id = 'id' in declared ? declared.id : assert.fail(declared.message);
   const peer = { id: '2', name: 'n2', address: '192.0.2.2:8443', publicKeySha256: hostKey, failureDomain: 0 };
   const record = buildUsedKeysSecret(
     encodeUsedKeys(new Map([[id, { holder: 'Member n2', uid: '2', ...use }]])),
