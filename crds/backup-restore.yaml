@@ -91,7 +91,7 @@ spec:
                     The BackupSchedule whose destination has the backup. The member that runs the schedule reads it, so no client
                     has to upload anything. Requires the permission to read Secrets in muster-system.
                   type: string
-                  x-muster-ref: { kind: BackupSchedule }
+                  x-muster-ref: { kind: BackupSchedule, right: none }
                   maxLength: 253
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 of:
@@ -109,7 +109,7 @@ spec:
                     namespace:
                       description: The namespace in the backup.
                       type: string
-                      x-muster-ref: { kind: Namespace }
+                      x-muster-ref: { kind: Namespace, right: none }
                       maxLength: 63
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     name:
@@ -125,7 +125,7 @@ spec:
                     namespace:
                       description: The target namespace. It must exist, unless a whole namespace is restored.
                       type: string
-                      x-muster-ref: { kind: Namespace }
+                      x-muster-ref: { kind: Namespace, right: none }
                       maxLength: 63
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     name:
@@ -137,13 +137,13 @@ spec:
                     member:
                       description: The Member that gets the new instances and volumes.
                       type: string
-                      x-muster-ref: { kind: Member }
+                      x-muster-ref: { kind: Member, right: none }
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     pool:
                       description: The StoragePool for the new root disks and volumes.
                       type: string
-                      x-muster-ref: { kind: StoragePool }
+                      x-muster-ref: { kind: StoragePool, right: none }
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 snapshot:
@@ -241,7 +241,7 @@ spec:
                       namespace:
                         description: The namespace of the object.
                         type: string
-                        x-muster-ref: { kind: Namespace }
+                        x-muster-ref: { kind: Namespace, right: none }
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       name:
@@ -285,7 +285,7 @@ spec:
                   items:
                     description: The name of a StoragePool.
                     type: string
-                    x-muster-ref: { kind: StoragePool }
+                    x-muster-ref: { kind: StoragePool, right: none }
                     maxLength: 253
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 ttlSecondsAfterFinished:

@@ -97,7 +97,7 @@ spec:
                     The Member that runs the backup. Required for a directory. Default: the leader. In an incremental backup, the
                     other members write their own disks if they can reach the destination.
                   type: string
-                  x-muster-ref: { kind: Member, rename: follow, deletion: warn }
+                  x-muster-ref: { kind: Member, right: none, rename: follow, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 region:
@@ -111,7 +111,7 @@ spec:
                     A Secret in muster-system with the keys accessKeyId and secretAccessKey, for S3, and sessionToken if
                     they are temporary. It is read at the start of each backup.
                   type: string
-                  x-muster-ref: { kind: Secret, namespace: muster-system, deletion: warn }
+                  x-muster-ref: { kind: Secret, right: get, namespace: muster-system, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 keySecretName:
@@ -120,7 +120,7 @@ spec:
                     encrypted. Keep a copy outside the cluster: backups cannot be restored without it. Required unless
                     spec.encryption is None.
                   type: string
-                  x-muster-ref: { kind: Secret, namespace: muster-system, deletion: warn }
+                  x-muster-ref: { kind: Secret, right: get, namespace: muster-system, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 encryption:
@@ -185,7 +185,7 @@ spec:
                   items:
                     description: The name of a namespace.
                     type: string
-                    x-muster-ref: { kind: Namespace, rename: follow, deletion: warn }
+                    x-muster-ref: { kind: Namespace, right: none, rename: follow, deletion: warn }
                     maxLength: 63
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 selector:

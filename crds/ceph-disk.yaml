@@ -69,7 +69,7 @@ spec:
                 member:
                   description: The name of the Member.
                   type: string
-                  x-muster-ref: { kind: Member, rename: follow, deletion: warn }
+                  x-muster-ref: { kind: Member, right: none, rename: follow, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 path:

@@ -153,7 +153,7 @@ spec:
                     The name of a Secret in namespace muster-system whose key "token" contains the token that the other cluster
                     issued for this link. Omit it on the issuing side. The Secret may be deleted once the link is active.
                   type: string
-                  x-muster-ref: { kind: Secret, namespace: muster-system }
+                  x-muster-ref: { kind: Secret, right: get, namespace: muster-system }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 preSharedKeySecret:
@@ -163,7 +163,7 @@ spec:
                     addresses. A key serves one link, once; the Ready condition reports a missing, weak or used key. Setting it
                     requires permission to read that Secret.
                   type: string
-                  x-muster-ref: { kind: Secret, namespace: muster-system }
+                  x-muster-ref: { kind: Secret, right: get, namespace: muster-system }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 tokenExpiry:

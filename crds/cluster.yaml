@@ -347,7 +347,7 @@ spec:
                         items:
                           description: NAMESPACE/NAME, NAMESPACE/* or *.
                           type: string
-                          x-muster-ref: { kind: Instance, form: key, rename: warn }
+                          x-muster-ref: { kind: Instance, right: none, form: key, rename: warn }
                           maxLength: 127
                           pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?/(\*|[a-z]([a-z0-9-]*[a-z0-9])?))$
                       instanceUID:
@@ -507,7 +507,7 @@ spec:
                         items:
                           description: The name of a Network, or "*" for all.
                           type: string
-                          x-muster-ref: { kind: Network }
+                          x-muster-ref: { kind: Network, right: none }
                           pattern: ^(\*|[a-z][a-z0-9.-]{1,14})$
                       rawDnsmasq:
                         description: Allows these networks raw.dnsmasq, which can read files and run programs as the host's root.
@@ -554,7 +554,7 @@ spec:
                         description: >-
                           Applies only to the members of this group. Default: all members.
                         type: string
-                        x-muster-ref: { kind: ClusterGroup, rename: follow, deletion: warn }
+                        x-muster-ref: { kind: ClusterGroup, right: none, rename: follow, deletion: warn }
                         maxLength: 63
                 acme:
                   description: >-
@@ -777,7 +777,7 @@ spec:
                           items:
                             description: The name of a member.
                             type: string
-                            x-muster-ref: { kind: Member, rename: follow }
+                            x-muster-ref: { kind: Member, right: none, rename: follow }
                             minLength: 1
                             maxLength: 63
                 oidc:
@@ -806,7 +806,7 @@ spec:
                         A Secret in muster-system whose key clientSecret is sent when the web page signs a user in, for
                         providers that require one, such as Google. Default none: a public client. LXD: oidc.client.secret.
                       type: string
-                      x-muster-ref: { kind: Secret, namespace: muster-system, deletion: warn }
+                      x-muster-ref: { kind: Secret, right: get, namespace: muster-system, deletion: warn }
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     usernameClaim:
@@ -890,7 +890,7 @@ spec:
                       items:
                         description: The name of a namespace, or * for all.
                         type: string
-                        x-muster-ref: { kind: Namespace, rename: follow }
+                        x-muster-ref: { kind: Namespace, right: none, rename: follow }
                         maxLength: 63
                         pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?)$
                 proxy:
@@ -942,7 +942,7 @@ spec:
                         A Secret in muster-system with the keys username and password, for the proxies in http and https
                         (Basic authentication). Default none.
                       type: string
-                      x-muster-ref: { kind: Secret, namespace: muster-system, deletion: warn }
+                      x-muster-ref: { kind: Secret, right: get, namespace: muster-system, deletion: warn }
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
             status:

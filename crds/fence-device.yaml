@@ -78,7 +78,7 @@ spec:
                 member:
                   description: The name of the Member whose host it powers off.
                   type: string
-                  x-muster-ref: { kind: Member, rename: follow, deletion: warn }
+                  x-muster-ref: { kind: Member, right: none, rename: follow, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 remote:
@@ -90,7 +90,7 @@ spec:
                     cluster:
                       description: The name of the ClusterLink.
                       type: string
-                      x-muster-ref: { kind: ClusterLink, deletion: warn }
+                      x-muster-ref: { kind: ClusterLink, right: use, deletion: warn }
                       minLength: 1
                       maxLength: 63
                     member:
@@ -119,7 +119,7 @@ spec:
                 secretName:
                   description: A Secret in the namespace muster-system whose keys are further options, such as password.
                   type: string
-                  x-muster-ref: { kind: Secret, namespace: muster-system, deletion: warn }
+                  x-muster-ref: { kind: Secret, right: get, namespace: muster-system, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 description:

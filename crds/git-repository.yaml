@@ -120,7 +120,7 @@ spec:
                     The ServiceAccount in this namespace whose permissions are used to apply the objects. Writing the spec
                     requires permission to create a token for it.
                   type: string
-                  x-muster-ref: { kind: ServiceAccount, deletion: warn }
+                  x-muster-ref: { kind: ServiceAccount, right: conditional, deletion: warn }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 secretName:
@@ -128,7 +128,7 @@ spec:
                     A Secret in this namespace: for HTTPS, any of username, password and ca.crt; for SSH, ssh-privatekey and
                     known_hosts.
                   type: string
-                  x-muster-ref: { kind: Secret, deletion: warn }
+                  x-muster-ref: { kind: Secret, right: get, deletion: warn }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 webhookSecretName:
@@ -136,7 +136,7 @@ spec:
                     A Secret in this namespace with the key token. It enables webhooks at /muster/v1/git/NAMESPACE/NAME on every
                     member.
                   type: string
-                  x-muster-ref: { kind: Secret, deletion: warn }
+                  x-muster-ref: { kind: Secret, right: get, deletion: warn }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 decryptionSecretName:
@@ -144,7 +144,7 @@ spec:
                     A Secret in this namespace whose entries named *.agekey hold age identities, at most 20 in all. They decrypt
                     the Secrets of the directory that are encrypted with SOPS.
                   type: string
-                  x-muster-ref: { kind: Secret, deletion: warn }
+                  x-muster-ref: { kind: Secret, right: get, deletion: warn }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 dependsOn:
@@ -157,7 +157,7 @@ spec:
                   items:
                     description: The name of a GitRepository.
                     type: string
-                    x-muster-ref: { kind: GitRepository, deletion: warn }
+                    x-muster-ref: { kind: GitRepository, right: none, deletion: warn }
                     maxLength: 63
                     pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 signedBy:

@@ -129,7 +129,7 @@ spec:
                         The name of the Member that has the file. If omitted, the cluster chooses one (status.importer), and the
                         file is uploaded to the sub-resource content.
                       type: string
-                      x-muster-ref: { kind: Member, rename: follow }
+                      x-muster-ref: { kind: Member, right: restriction, rename: follow }
                       minLength: 1
                       maxLength: 253
                     url:
@@ -143,7 +143,7 @@ spec:
                     remote:
                       description: The name of an ImageRemote, such as images or ubuntu.
                       type: string
-                      x-muster-ref: { kind: ImageRemote, deletion: warn }
+                      x-muster-ref: { kind: ImageRemote, right: none, deletion: warn }
                       minLength: 1
                       maxLength: 253
                     alias:
@@ -162,7 +162,7 @@ spec:
                         The name of a Snapshot in the same namespace to create the image from. The snapshot may be deleted once
                         the Imported condition is True.
                       type: string
-                      x-muster-ref: { kind: Snapshot }
+                      x-muster-ref: { kind: Snapshot, right: content }
                       minLength: 1
                       maxLength: 253
                     compression:

@@ -209,7 +209,7 @@ spec:
                           pool:
                             description: The StoragePool of the volumes.
                             type: string
-                            x-muster-ref: { kind: StoragePool, deletion: warn }
+                            x-muster-ref: { kind: StoragePool, right: restriction, deletion: warn }
                             maxLength: 253
                           size:
                             description: The size limit of each volume, such as 20GiB. Default unlimited.

@@ -153,7 +153,7 @@ spec:
                     The name of an Image in the same namespace. It is used when the instance is created, and can be changed later
                     only with rebuild or rebuildOnImageUpdate. A virtual machine without an image starts with an empty disk.
                   type: string
-                  x-muster-ref: { kind: Image, deletion: block }
+                  x-muster-ref: { kind: Image, right: content, deletion: block }
                   minLength: 1
                   maxLength: 253
                 profiles:
@@ -166,7 +166,8 @@ spec:
                   items:
                     description: The name of a Profile.
                     type: string
-                    x-muster-ref: { kind: Profile, rename: follow, deletion: block, restore: require }
+                    x-muster-ref:
+                      { kind: Profile, right: get, rename: follow, deletion: block, restore: require }
                     minLength: 1
                     maxLength: 253
                 running:
@@ -211,7 +212,7 @@ spec:
                     cluster:
                       description: The ClusterLink to the other cluster.
                       type: string
-                      x-muster-ref: { kind: ClusterLink }
+                      x-muster-ref: { kind: ClusterLink, right: conditional }
                       maxLength: 253
                     name:
                       description: For Receive, the name of the original.
@@ -249,7 +250,7 @@ spec:
                     name:
                       description: Its name.
                       type: string
-                      x-muster-ref: { kind: [Snapshot], form: withKind }
+                      x-muster-ref: { kind: [Snapshot], right: content, form: withKind }
                       minLength: 1
                       maxLength: 253
                 renamedFrom:
@@ -258,7 +259,7 @@ spec:
                     is stopped and then deleted, which requires permission to delete it. It must exist when this one is created; a
                     later instance of that name is left alone. Used once. LXD: lxc rename.
                   type: string
-                  x-muster-ref: { kind: Instance }
+                  x-muster-ref: { kind: Instance, right: conditional }
                   minLength: 1
                   maxLength: 63
                 moveToPool:
@@ -266,7 +267,7 @@ spec:
                     Moves the root disk with its snapshots into this pool on the same member. The root device must name the same pool. A running
                     instance is stopped for the copy. Neither pool may be shared. LXD: lxc move --storage.
                   type: string
-                  x-muster-ref: { kind: StoragePool }
+                  x-muster-ref: { kind: StoragePool, right: restriction }
                   minLength: 1
                   maxLength: 253
                 rebuild:
@@ -543,7 +544,7 @@ spec:
                     snapshot:
                       description: The name of the Snapshot, in the same namespace.
                       type: string
-                      x-muster-ref: { kind: Snapshot }
+                      x-muster-ref: { kind: Snapshot, right: none }
                       minLength: 1
                       maxLength: 253
                     request:
@@ -640,21 +641,29 @@ spec:
                         fields. The member must have the architecture, devices and capacity. An instance on another member moves
                         there with its snapshots as soon as the member is available. LXD: --target=MEMBER.
                       type: string
-                      x-muster-ref: { kind: Member, rename: follow, deletion: warn, restore: drop }
+                      x-muster-ref:
+                        { kind: Member, right: restriction, rename: follow, deletion: warn, restore: drop }
                       minLength: 1
                       maxLength: 253
                     clusterGroup:
                       description: >-
                         Places the instance on a member of this ClusterGroup. LXD: --target=@GROUP.
                       type: string
-                      x-muster-ref: { kind: ClusterGroup, rename: follow, deletion: block, restore: drop }
+                      x-muster-ref:
+                        {
+                          kind: ClusterGroup,
+                          right: restriction,
+                          rename: follow,
+                          deletion: block,
+                          restore: drop,
+                        }
                       minLength: 1
                       maxLength: 253
                     placementGroup:
                       description: >-
                         Applies the policy of this PlacementGroup in the same namespace. LXD: placement.group.
                       type: string
-                      x-muster-ref: { kind: PlacementGroup, deletion: block, restore: require }
+                      x-muster-ref: { kind: PlacementGroup, right: none, deletion: block, restore: require }
                       minLength: 1
                       maxLength: 253
                     priority:
@@ -1006,7 +1015,8 @@ spec:
                       description: >-
                         The Member that keeps the copy, unless the instance itself is on it. By default the scheduler chooses.
                       type: string
-                      x-muster-ref: { kind: Member, rename: follow, deletion: warn, restore: drop }
+                      x-muster-ref:
+                        { kind: Member, right: restriction, rename: follow, deletion: warn, restore: drop }
                       minLength: 1
                       maxLength: 253
                 resources:
@@ -1134,7 +1144,7 @@ spec:
                             name:
                               description: The name of the Secret.
                               type: string
-                              x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                              x-muster-ref: { kind: Secret, right: get, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
@@ -1154,7 +1164,7 @@ spec:
                             name:
                               description: The name of the ConfigMap.
                               type: string
-                              x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                              x-muster-ref: { kind: ConfigMap, right: get, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
@@ -1181,7 +1191,7 @@ spec:
                             name:
                               description: The name of the Secret.
                               type: string
-                              x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                              x-muster-ref: { kind: Secret, right: get, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
@@ -1201,7 +1211,7 @@ spec:
                             name:
                               description: The name of the ConfigMap.
                               type: string
-                              x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                              x-muster-ref: { kind: ConfigMap, right: get, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
@@ -1228,7 +1238,7 @@ spec:
                             name:
                               description: The name of the Secret.
                               type: string
-                              x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                              x-muster-ref: { kind: Secret, right: get, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
@@ -1248,7 +1258,7 @@ spec:
                             name:
                               description: The name of the ConfigMap.
                               type: string
-                              x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                              x-muster-ref: { kind: ConfigMap, right: get, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
@@ -1297,7 +1307,8 @@ spec:
                                   name:
                                     description: The name of the Secret.
                                     type: string
-                                    x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                                    x-muster-ref:
+                                      { kind: Secret, right: get, deletion: warn, restore: require }
                                     maxLength: 253
                                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                   key:
@@ -1317,7 +1328,8 @@ spec:
                                   name:
                                     description: The name of the ConfigMap.
                                     type: string
-                                    x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                                    x-muster-ref:
+                                      { kind: ConfigMap, right: get, deletion: warn, restore: require }
                                     maxLength: 253
                                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                   key:
@@ -1374,7 +1386,7 @@ spec:
                               name:
                                 description: The name of the Secret.
                                 type: string
-                                x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                                x-muster-ref: { kind: Secret, right: get, deletion: warn, restore: require }
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               key:
@@ -1394,7 +1406,8 @@ spec:
                               name:
                                 description: The name of the ConfigMap.
                                 type: string
-                                x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                                x-muster-ref:
+                                  { kind: ConfigMap, right: get, deletion: warn, restore: require }
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               key:
@@ -1434,7 +1447,7 @@ spec:
                           name:
                             description: The name of the Secret.
                             type: string
-                            x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                            x-muster-ref: { kind: Secret, right: get, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -1448,7 +1461,7 @@ spec:
                           name:
                             description: The name of the ConfigMap.
                             type: string
-                            x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                            x-muster-ref: { kind: ConfigMap, right: get, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -1488,7 +1501,7 @@ spec:
                           name:
                             description: The name of the Secret.
                             type: string
-                            x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                            x-muster-ref: { kind: Secret, right: get, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -1502,7 +1515,7 @@ spec:
                           name:
                             description: The name of the ConfigMap.
                             type: string
-                            x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                            x-muster-ref: { kind: ConfigMap, right: get, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -1685,7 +1698,13 @@ spec:
                         description: The name of an Instance or an InstanceSet.
                         type: string
                         x-muster-ref:
-                          { kind: [Instance, InstanceSet], rename: follow, deletion: warn, restore: note }
+                          {
+                            kind: [Instance, InstanceSet],
+                            right: none,
+                            rename: follow,
+                            deletion: warn,
+                            restore: note,
+                          }
                         maxLength: 63
                         pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                     autostart:
@@ -1954,7 +1973,8 @@ spec:
                               The StorageVolume in the same namespace to attach. Several instances on its member may use it at the
                               same time. LXD: source, with pool.
                             type: string
-                            x-muster-ref: { kind: StorageVolume, deletion: block, restore: rewrite }
+                            x-muster-ref:
+                              { kind: StorageVolume, right: patch, deletion: block, restore: rewrite }
                             minLength: 1
                             maxLength: 253
                           size:
@@ -2034,7 +2054,7 @@ spec:
                             description: >-
                               The StoragePool of the disk. Required for the root disk. LXD: pool.
                             type: string
-                            x-muster-ref: { kind: StoragePool, deletion: block }
+                            x-muster-ref: { kind: StoragePool, right: restriction, deletion: block }
                             minLength: 1
                             maxLength: 253
                       proxy:
@@ -2276,7 +2296,14 @@ spec:
                             description: >-
                               The Network that it is attached to. LXD: network.
                             type: string
-                            x-muster-ref: { kind: Network, rename: follow, deletion: block, restore: require }
+                            x-muster-ref:
+                              {
+                                kind: Network,
+                                right: restriction,
+                                rename: follow,
+                                deletion: block,
+                                restore: require,
+                              }
                             minLength: 1
                             maxLength: 15
                           name:
@@ -2316,7 +2343,13 @@ spec:
                               description: The name of a NetworkACL.
                               type: string
                               x-muster-ref:
-                                { kind: NetworkACL, rename: follow, deletion: warn, restore: require }
+                                {
+                                  kind: NetworkACL,
+                                  right: none,
+                                  rename: follow,
+                                  deletion: warn,
+                                  restore: require,
+                                }
                               maxLength: 253
                               pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                           vlan:

@@ -72,7 +72,7 @@ spec:
                 member:
                   description: The name of the Member.
                   type: string
-                  x-muster-ref: { kind: Member }
+                  x-muster-ref: { kind: Member, right: none }
                   maxLength: 253
                 failureDomain:
                   description: For Fail, in place of member. All members of this failure domain fail at once.

@@ -128,7 +128,7 @@ spec:
                     once; the Joined condition reports a missing, weak or used key. Setting it requires permission to read that
                     Secret and the Secret join-token-NAME.
                   type: string
-                  x-muster-ref: { kind: Secret, namespace: muster-system }
+                  x-muster-ref: { kind: Secret, right: get, namespace: muster-system }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 description:
@@ -167,7 +167,7 @@ spec:
                   items:
                     description: The name of a ClusterGroup.
                     type: string
-                    x-muster-ref: { kind: ClusterGroup, rename: follow, deletion: block }
+                    x-muster-ref: { kind: ClusterGroup, right: none, rename: follow, deletion: block }
                     minLength: 1
                     maxLength: 253
                 scheduling:

@@ -275,7 +275,7 @@ spec:
                                 addressSet:
                                   description: A NetworkAddressSet in the namespace of this ACL.
                                   type: string
-                                  x-muster-ref: { kind: NetworkAddressSet, deletion: warn }
+                                  x-muster-ref: { kind: NetworkAddressSet, right: none, deletion: warn }
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                                 ipRange:
@@ -560,7 +560,7 @@ spec:
                                 addressSet:
                                   description: A NetworkAddressSet in the namespace of this ACL.
                                   type: string
-                                  x-muster-ref: { kind: NetworkAddressSet, deletion: warn }
+                                  x-muster-ref: { kind: NetworkAddressSet, right: none, deletion: warn }
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                                 ipRange:

@@ -71,7 +71,7 @@ spec:
                 network:
                   description: The Network that the targets are on. Cannot be changed.
                   type: string
-                  x-muster-ref: { kind: Network, deletion: warn }
+                  x-muster-ref: { kind: Network, right: restriction, deletion: warn }
                   minLength: 1
                   maxLength: 15
                   x-kubernetes-validations:
@@ -152,7 +152,7 @@ spec:
                       instance:
                         description: One instance, by its name.
                         type: string
-                        x-muster-ref: { kind: Instance, rename: follow, deletion: warn }
+                        x-muster-ref: { kind: Instance, right: none, rename: follow, deletion: warn }
                         maxLength: 253
                         pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                       instanceSelector:

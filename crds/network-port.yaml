@@ -86,12 +86,12 @@ spec:
                 network:
                   description: The name of the Network.
                   type: string
-                  x-muster-ref: { kind: Network }
+                  x-muster-ref: { kind: Network, right: none }
                   maxLength: 15
                 instance:
                   description: The name of the Instance.
                   type: string
-                  x-muster-ref: { kind: Instance }
+                  x-muster-ref: { kind: Instance, right: none }
                   maxLength: 63
                   pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 dnsAliases:
@@ -113,7 +113,7 @@ spec:
                 member:
                   description: The member that the instance is on.
                   type: string
-                  x-muster-ref: { kind: Member, rename: follow }
+                  x-muster-ref: { kind: Member, right: none, rename: follow }
                   maxLength: 253
                 hwaddr:
                   description: The NIC's MAC address.
@@ -146,7 +146,7 @@ spec:
                   items:
                     description: The name of a NetworkACL of the same namespace.
                     type: string
-                    x-muster-ref: { kind: NetworkACL }
+                    x-muster-ref: { kind: NetworkACL, right: none }
                     maxLength: 253
                 unfiltered:
                   description: Whether the network lets the NIC send from any address.

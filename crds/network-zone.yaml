@@ -78,12 +78,12 @@ spec:
                   items:
                     description: The name of a Network.
                     type: string
-                    x-muster-ref: { kind: Network, rename: follow, deletion: warn }
+                    x-muster-ref: { kind: Network, right: none, rename: follow, deletion: warn }
                     maxLength: 15
                 namespace:
                   description: Only the instances of this namespace, as INSTANCE.ZONE.
                   type: string
-                  x-muster-ref: { kind: Namespace, rename: follow, deletion: warn }
+                  x-muster-ref: { kind: Namespace, right: none, rename: follow, deletion: warn }
                   maxLength: 63
                   pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 nameservers:

@@ -363,7 +363,7 @@ spec:
                   items:
                     description: The name of a namespace.
                     type: string
-                    x-muster-ref: { kind: Namespace, rename: follow, deletion: warn }
+                    x-muster-ref: { kind: Namespace, right: none, rename: follow, deletion: warn }
                     maxLength: 63
                     pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 peers:
@@ -376,7 +376,7 @@ spec:
                   items:
                     description: The name of a Network.
                     type: string
-                    x-muster-ref: { kind: Network, rename: follow }
+                    x-muster-ref: { kind: Network, right: none, rename: follow }
                     maxLength: 15
                     pattern: ^[a-z]([a-z0-9.-]*[a-z0-9])?$
                 grants:
@@ -399,7 +399,7 @@ spec:
                         items:
                           description: NAMESPACE/NAME, NAMESPACE/* or *.
                           type: string
-                          x-muster-ref: { kind: Instance, form: key, rename: warn }
+                          x-muster-ref: { kind: Instance, right: none, form: key, rename: warn }
                           maxLength: 127
                           pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?/(\*|[a-z]([a-z0-9-]*[a-z0-9])?))$
                       routes:
@@ -464,7 +464,13 @@ spec:
                     description: The name of a NetworkACL, or default/NAME.
                     type: string
                     x-muster-ref:
-                      { kind: NetworkACL, namespace: muster-system, rename: follow, deletion: warn }
+                      {
+                        kind: NetworkACL,
+                        right: none,
+                        namespace: muster-system,
+                        rename: follow,
+                        deletion: warn,
+                      }
                     maxLength: 253
                     pattern: ^(default/)?[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 aclDefaults:
@@ -506,7 +512,7 @@ spec:
                         The Network that connects it to external networks, which must have a spec.uplink. Default: none, so it is
                         isolated. LXD: network.
                       type: string
-                      x-muster-ref: { kind: Network, deletion: block }
+                      x-muster-ref: { kind: Network, right: none, deletion: block }
                       maxLength: 15
                       pattern: ^[a-z]([a-z0-9.-]*[a-z0-9])?$
                 uplink:
@@ -624,7 +630,7 @@ spec:
                             items:
                               description: The name of a Member.
                               type: string
-                              x-muster-ref: { kind: Member, rename: follow, deletion: warn }
+                              x-muster-ref: { kind: Member, right: none, rename: follow, deletion: warn }
                               maxLength: 253
                 unfilteredInstances:
                   description: >-
@@ -638,7 +644,7 @@ spec:
                   items:
                     description: NAMESPACE/NAME, NAMESPACE/* or *.
                     type: string
-                    x-muster-ref: { kind: Instance, form: key, rename: warn }
+                    x-muster-ref: { kind: Instance, right: none, form: key, rename: warn }
                     maxLength: 127
                     pattern: ^(\*|[a-z0-9]([a-z0-9-]*[a-z0-9])?/(\*|[a-z]([a-z0-9-]*[a-z0-9])?))$
                 config:
@@ -665,7 +671,7 @@ spec:
                       name:
                         description: The name of the Member.
                         type: string
-                        x-muster-ref: { kind: Member, rename: follow }
+                        x-muster-ref: { kind: Member, right: none, rename: follow }
                         minLength: 1
                         maxLength: 253
                       parent:

@@ -70,7 +70,7 @@ spec:
                     A Secret in the namespace muster-system. Its key signingKey, of at least 24 bytes, signs each request. Optional
                     keys: url, authorization for that header, and ca.crt.
                   type: string
-                  x-muster-ref: { kind: Secret, namespace: muster-system, deletion: warn }
+                  x-muster-ref: { kind: Secret, right: get, namespace: muster-system, deletion: warn }
                   maxLength: 253
                   pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                 topics:
@@ -103,7 +103,7 @@ spec:
                       namespace:
                         description: The namespace of that object.
                         type: string
-                        x-muster-ref: { kind: Namespace, rename: follow }
+                        x-muster-ref: { kind: Namespace, right: none, rename: follow }
                         minLength: 1
                         maxLength: 63
                       type:

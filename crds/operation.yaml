@@ -104,7 +104,7 @@ spec:
                     name:
                       description: Its name, in the same namespace.
                       type: string
-                      x-muster-ref: { kind: [Instance, StorageVolume], form: withKind }
+                      x-muster-ref: { kind: [Instance, StorageVolume], right: conditional, form: withKind }
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                 withVolumes:
@@ -136,27 +136,27 @@ spec:
                     The name of a Snapshot of the instance or volume, such as web.before. Required for Restore. Copy and Publish
                     use a temporary snapshot of the current disk by default.
                   type: string
-                  x-muster-ref: { kind: Snapshot }
+                  x-muster-ref: { kind: Snapshot, right: conditional }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 image:
                   description: >-
                     For Rebuild: the Image to use, which becomes spec.image of the instance. The default is its current image.
                   type: string
-                  x-muster-ref: { kind: Image }
+                  x-muster-ref: { kind: Image, right: content }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 pool:
                   description: >-
                     Required for Move: the StoragePool that gets the root disk and its snapshots. Neither pool may be shared.
                   type: string
-                  x-muster-ref: { kind: StoragePool }
+                  x-muster-ref: { kind: StoragePool, right: restriction }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 restorePoint:
                   description: 'Required for RestoreBackup: the name of a RestorePoint in the same namespace.'
                   type: string
-                  x-muster-ref: { kind: RestorePoint }
+                  x-muster-ref: { kind: RestorePoint, right: conditional }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 trashItem:
@@ -168,7 +168,7 @@ spec:
                       description: >-
                         Its name.
                       type: string
-                      x-muster-ref: { kind: TrashItem }
+                      x-muster-ref: { kind: TrashItem, right: conditional }
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                     namespace:

@@ -243,7 +243,7 @@ spec:
                             name:
                               description: The name of the Secret.
                               type: string
-                              x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                              x-muster-ref: { kind: Secret, right: get, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
@@ -263,7 +263,7 @@ spec:
                             name:
                               description: The name of the ConfigMap.
                               type: string
-                              x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                              x-muster-ref: { kind: ConfigMap, right: get, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
@@ -290,7 +290,7 @@ spec:
                             name:
                               description: The name of the Secret.
                               type: string
-                              x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                              x-muster-ref: { kind: Secret, right: get, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
@@ -310,7 +310,7 @@ spec:
                             name:
                               description: The name of the ConfigMap.
                               type: string
-                              x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                              x-muster-ref: { kind: ConfigMap, right: get, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
@@ -337,7 +337,7 @@ spec:
                             name:
                               description: The name of the Secret.
                               type: string
-                              x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                              x-muster-ref: { kind: Secret, right: get, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
@@ -357,7 +357,7 @@ spec:
                             name:
                               description: The name of the ConfigMap.
                               type: string
-                              x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                              x-muster-ref: { kind: ConfigMap, right: get, deletion: warn, restore: require }
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             key:
@@ -406,7 +406,8 @@ spec:
                                   name:
                                     description: The name of the Secret.
                                     type: string
-                                    x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                                    x-muster-ref:
+                                      { kind: Secret, right: get, deletion: warn, restore: require }
                                     maxLength: 253
                                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                   key:
@@ -426,7 +427,8 @@ spec:
                                   name:
                                     description: The name of the ConfigMap.
                                     type: string
-                                    x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                                    x-muster-ref:
+                                      { kind: ConfigMap, right: get, deletion: warn, restore: require }
                                     maxLength: 253
                                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                   key:
@@ -483,7 +485,7 @@ spec:
                               name:
                                 description: The name of the Secret.
                                 type: string
-                                x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                                x-muster-ref: { kind: Secret, right: get, deletion: warn, restore: require }
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               key:
@@ -503,7 +505,8 @@ spec:
                               name:
                                 description: The name of the ConfigMap.
                                 type: string
-                                x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                                x-muster-ref:
+                                  { kind: ConfigMap, right: get, deletion: warn, restore: require }
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               key:
@@ -543,7 +546,7 @@ spec:
                           name:
                             description: The name of the Secret.
                             type: string
-                            x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                            x-muster-ref: { kind: Secret, right: get, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -557,7 +560,7 @@ spec:
                           name:
                             description: The name of the ConfigMap.
                             type: string
-                            x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                            x-muster-ref: { kind: ConfigMap, right: get, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -597,7 +600,7 @@ spec:
                           name:
                             description: The name of the Secret.
                             type: string
-                            x-muster-ref: { kind: Secret, deletion: warn, restore: require }
+                            x-muster-ref: { kind: Secret, right: get, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -611,7 +614,7 @@ spec:
                           name:
                             description: The name of the ConfigMap.
                             type: string
-                            x-muster-ref: { kind: ConfigMap, deletion: warn, restore: require }
+                            x-muster-ref: { kind: ConfigMap, right: get, deletion: warn, restore: require }
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           optional:
@@ -1049,7 +1052,8 @@ spec:
                               The StorageVolume in the same namespace to attach. Several instances on its member may use it at the
                               same time. LXD: source, with pool.
                             type: string
-                            x-muster-ref: { kind: StorageVolume, deletion: block, restore: rewrite }
+                            x-muster-ref:
+                              { kind: StorageVolume, right: patch, deletion: block, restore: rewrite }
                             minLength: 1
                             maxLength: 253
                           size:
@@ -1129,7 +1133,7 @@ spec:
                             description: >-
                               The StoragePool of the disk. Required for the root disk. LXD: pool.
                             type: string
-                            x-muster-ref: { kind: StoragePool, deletion: block }
+                            x-muster-ref: { kind: StoragePool, right: restriction, deletion: block }
                             minLength: 1
                             maxLength: 253
                       proxy:
@@ -1371,7 +1375,14 @@ spec:
                             description: >-
                               The Network that it is attached to. LXD: network.
                             type: string
-                            x-muster-ref: { kind: Network, rename: follow, deletion: block, restore: require }
+                            x-muster-ref:
+                              {
+                                kind: Network,
+                                right: restriction,
+                                rename: follow,
+                                deletion: block,
+                                restore: require,
+                              }
                             minLength: 1
                             maxLength: 15
                           name:
@@ -1411,7 +1422,13 @@ spec:
                               description: The name of a NetworkACL.
                               type: string
                               x-muster-ref:
-                                { kind: NetworkACL, rename: follow, deletion: warn, restore: require }
+                                {
+                                  kind: NetworkACL,
+                                  right: none,
+                                  rename: follow,
+                                  deletion: warn,
+                                  restore: require,
+                                }
                               maxLength: 253
                               pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
                           vlan:

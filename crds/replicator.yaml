@@ -89,7 +89,7 @@ spec:
                     The ClusterLink to the other cluster; a namespace can have one replicator for each link. Requires the
                     permission "use" on that link. LXD: cluster.
                   type: string
-                  x-muster-ref: { kind: ClusterLink, deletion: warn }
+                  x-muster-ref: { kind: ClusterLink, right: use, deletion: warn }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 schedule:

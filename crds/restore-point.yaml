@@ -58,7 +58,7 @@ spec:
                 schedule:
                   description: The BackupSchedule that took the backup.
                   type: string
-                  x-muster-ref: { kind: BackupSchedule }
+                  x-muster-ref: { kind: BackupSchedule, right: none }
                   maxLength: 63
                 takenAt:
                   description: When the backup started.
@@ -91,7 +91,7 @@ spec:
                       name:
                         description: Its name at the time of the backup.
                         type: string
-                        x-muster-ref: { kind: [Instance, StorageVolume], form: withKind }
+                        x-muster-ref: { kind: [Instance, StorageVolume], right: none, form: withKind }
                         maxLength: 253
                       identity:
                         description: The UID that it had before any rename or restore. Absent in a point of an earlier release.
@@ -120,7 +120,7 @@ spec:
                             items:
                               description: The name of a StorageVolume.
                               type: string
-                              x-muster-ref: { kind: StorageVolume }
+                              x-muster-ref: { kind: StorageVolume, right: none }
                               maxLength: 253
                       missing:
                         description: True if its disk could not be saved, so that it cannot be restored from this backup.

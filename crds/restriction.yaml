@@ -65,8 +65,8 @@ spec:
                 lowLevel:
                   description: >-
                     Whether resources.hugePages, boot.stopSeconds, security.idmapSize, linux.kernelModules, raw.idmap, raw.lxc,
-                    sysctls of the whole host and shifted disks may be set. Default false. LXD: restricted.containers.lowlevel,
-                    restricted.virtual-machines.lowlevel.
+                    sysctls of the whole host, shifted disks and a resources.cpuAllowance above 100% may be set. Default false.
+                    LXD: restricted.containers.lowlevel, restricted.virtual-machines.lowlevel.
                   type: boolean
                 interception:
                   description: >-
@@ -99,7 +99,7 @@ spec:
                   items:
                     description: The name of a Network.
                     type: string
-                    x-muster-ref: { kind: Network, rename: follow, deletion: warn }
+                    x-muster-ref: { kind: Network, right: none, rename: follow, deletion: warn }
                     minLength: 1
                     maxLength: 253
                 pools:
@@ -112,7 +112,7 @@ spec:
                   items:
                     description: The name of a StoragePool.
                     type: string
-                    x-muster-ref: { kind: StoragePool, deletion: warn }
+                    x-muster-ref: { kind: StoragePool, right: none, deletion: warn }
                     minLength: 1
                     maxLength: 253
                 clusterGroups:
@@ -126,13 +126,13 @@ spec:
                   items:
                     description: The name of a ClusterGroup.
                     type: string
-                    x-muster-ref: { kind: ClusterGroup, rename: follow, deletion: block }
+                    x-muster-ref: { kind: ClusterGroup, right: none, rename: follow, deletion: block }
                     minLength: 1
                     maxLength: 253
                 targets:
                   description: >-
-                    Whether instances and volumes may target members by name, group or label. Users who may change the Restriction
-                    are exempt. Default false. LXD: restricted.cluster.target.
+                    Whether instances, volumes and images may target members by name, group or label. Users who may change the
+                    Restriction are exempt. Default false. LXD: restricted.cluster.target.
                   type: boolean
                 snapshots:
                   description: >-

@@ -122,7 +122,7 @@ spec:
                     name:
                       description: Its name, in the same namespace.
                       type: string
-                      x-muster-ref: { kind: [Instance, StorageVolume], form: withKind }
+                      x-muster-ref: { kind: [Instance, StorageVolume], right: none, form: withKind }
                       minLength: 1
                       maxLength: 253
                 image:
@@ -130,7 +130,7 @@ spec:
                     The name of an Image in the same namespace to use as the content, instead of the current disk. Imports use
                     this to recreate snapshots. The Image may be deleted once the snapshot is taken.
                   type: string
-                  x-muster-ref: { kind: Image }
+                  x-muster-ref: { kind: Image, right: content }
                   minLength: 1
                   maxLength: 253
                 from:
@@ -143,14 +143,14 @@ spec:
                     cluster:
                       description: The ClusterLink. A linked cluster that writes this field always gets its own link.
                       type: string
-                      x-muster-ref: { kind: ClusterLink }
+                      x-muster-ref: { kind: ClusterLink, right: conditional }
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                     namespace:
                       description: >-
                         Instead of cluster: the namespace in this cluster that has the snapshot.
                       type: string
-                      x-muster-ref: { kind: Namespace }
+                      x-muster-ref: { kind: Namespace, right: conditional }
                       maxLength: 63
                       pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                     name:
@@ -178,7 +178,7 @@ spec:
                     name:
                       description: The name that it had.
                       type: string
-                      x-muster-ref: { kind: Snapshot }
+                      x-muster-ref: { kind: Snapshot, right: conditional }
                       maxLength: 253
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                     uid:
@@ -207,7 +207,7 @@ spec:
                   items:
                     description: The name of a Snapshot in the same namespace.
                     type: string
-                    x-muster-ref: { kind: Snapshot }
+                    x-muster-ref: { kind: Snapshot, right: none }
                     maxLength: 253
                     pattern: ^[a-z0-9][a-z0-9.-]*$
                 withVolumes:
@@ -237,7 +237,7 @@ spec:
                       items:
                         description: The name of a StorageVolume.
                         type: string
-                        x-muster-ref: { kind: StorageVolume }
+                        x-muster-ref: { kind: StorageVolume, right: none }
                         maxLength: 253
                     volumes:
                       description: The volumes that a restore brings back together with the root disk.
@@ -251,13 +251,13 @@ spec:
                           name:
                             description: The name of the StorageVolume.
                             type: string
-                            x-muster-ref: { kind: StorageVolume }
+                            x-muster-ref: { kind: StorageVolume, right: none }
                             maxLength: 253
                             pattern: ^[a-z0-9][a-z0-9.-]*$
                           snapshot:
                             description: The name of its Snapshot.
                             type: string
-                            x-muster-ref: { kind: Snapshot }
+                            x-muster-ref: { kind: Snapshot, right: conditional }
                             maxLength: 253
                             pattern: ^[a-z0-9][a-z0-9.-]*$
                 settings:
@@ -272,7 +272,7 @@ spec:
                     Renames a snapshot: the name of a Snapshot of the same instance or volume. This one takes over its content and
                     its spec, and that object is deleted in the same write. Has no effect after the creation.
                   type: string
-                  x-muster-ref: { kind: Snapshot }
+                  x-muster-ref: { kind: Snapshot, right: conditional }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 stateful:

@@ -440,7 +440,7 @@ spec:
                       name:
                         description: The name of the Member.
                         type: string
-                        x-muster-ref: { kind: Member, rename: follow }
+                        x-muster-ref: { kind: Member, right: none, rename: follow }
                         minLength: 1
                         maxLength: 253
                       source:

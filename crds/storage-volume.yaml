@@ -97,7 +97,7 @@ spec:
                 pool:
                   description: The volume's StoragePool. Cannot be changed.
                   type: string
-                  x-muster-ref: { kind: StoragePool, deletion: block }
+                  x-muster-ref: { kind: StoragePool, right: restriction, deletion: block }
                   minLength: 1
                   maxLength: 253
                   x-kubernetes-validations:
@@ -109,7 +109,7 @@ spec:
                     instance that uses it. Changing it moves the volume with its snapshots, once no instance uses it. The volume
                     also moves with an instance that is its only user. LXD: --target.
                   type: string
-                  x-muster-ref: { kind: Member, rename: follow, deletion: warn }
+                  x-muster-ref: { kind: Member, right: restriction, rename: follow, deletion: warn }
                   minLength: 1
                   maxLength: 253
                 volumeName:
@@ -157,7 +157,7 @@ spec:
                     name:
                       description: Its name.
                       type: string
-                      x-muster-ref: { kind: [Snapshot, Image], form: withKind }
+                      x-muster-ref: { kind: [Snapshot, Image], right: content, form: withKind }
                       minLength: 1
                       maxLength: 253
                 hold:
@@ -179,7 +179,7 @@ spec:
                     snapshot:
                       description: The name of the Snapshot, in the same namespace.
                       type: string
-                      x-muster-ref: { kind: Snapshot }
+                      x-muster-ref: { kind: Snapshot, right: none }
                       minLength: 1
                       maxLength: 253
                     request:

@@ -120,7 +120,7 @@ spec:
                 from:
                   description: The ClusterLink to the cluster that has the original. Requires the permission "use" on that link.
                   type: string
-                  x-muster-ref: { kind: ClusterLink }
+                  x-muster-ref: { kind: ClusterLink, right: use }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 to:
@@ -128,7 +128,7 @@ spec:
                     The ClusterLink to the target cluster, which must also be able to log in here. Requires the permission "use"
                     on that link.
                   type: string
-                  x-muster-ref: { kind: ClusterLink }
+                  x-muster-ref: { kind: ClusterLink, right: use }
                   maxLength: 253
                   pattern: ^[a-z0-9][a-z0-9.-]*$
                 targetNamespace:
@@ -136,7 +136,7 @@ spec:
                     The target namespace in this cluster. Requires permission to create instances, volumes and profiles there.
                     LXD: --target-project.
                   type: string
-                  x-muster-ref: { kind: Namespace }
+                  x-muster-ref: { kind: Namespace, right: conditional }
                   maxLength: 63
                   pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                 mode:

@@ -91,13 +91,13 @@ spec:
                       description: >-
                         Its namespace.
                       type: string
-                      x-muster-ref: { kind: Namespace }
+                      x-muster-ref: { kind: Namespace, right: none }
                       maxLength: 63
                     name:
                       description: >-
                         Its name.
                       type: string
-                      x-muster-ref: { kind: [Instance, StorageVolume], form: withKind }
+                      x-muster-ref: { kind: [Instance, StorageVolume], right: none, form: withKind }
                       maxLength: 253
                 reason:
                   description: >-
@@ -139,13 +139,13 @@ spec:
                   description: >-
                     The StoragePool that has the disk.
                   type: string
-                  x-muster-ref: { kind: StoragePool }
+                  x-muster-ref: { kind: StoragePool, right: none }
                   maxLength: 253
                 member:
                   description: >-
                     The Member that has the disk. Absent in a shared pool.
                   type: string
-                  x-muster-ref: { kind: Member, rename: follow }
+                  x-muster-ref: { kind: Member, right: none, rename: follow }
                   maxLength: 253
                 disk:
                   description: >-
@@ -224,7 +224,7 @@ spec:
                             items:
                               description: The name of a StorageVolume.
                               type: string
-                              x-muster-ref: { kind: StorageVolume }
+                              x-muster-ref: { kind: StorageVolume, right: none }
                               maxLength: 253
                           volumes:
                             description: The volumes that a restore brings back together with the root disk.
@@ -238,13 +238,13 @@ spec:
                                 name:
                                   description: The name of the StorageVolume.
                                   type: string
-                                  x-muster-ref: { kind: StorageVolume }
+                                  x-muster-ref: { kind: StorageVolume, right: none }
                                   maxLength: 253
                                   pattern: ^[a-z0-9][a-z0-9.-]*$
                                 snapshot:
                                   description: The name of its Snapshot.
                                   type: string
-                                  x-muster-ref: { kind: Snapshot }
+                                  x-muster-ref: { kind: Snapshot, right: none }
                                   maxLength: 253
                                   pattern: ^[a-z0-9][a-z0-9.-]*$
                       storedName:

@@ -2,7 +2,8 @@ import { Ajv } from 'ajv';
 import type { ReferenceField } from '../../src/api/references/reference-field.ts';
 import type { KindDefinition, Schema } from './kind-definition.ts';
 
-interface Declaration extends Omit<ReferenceField, 'kinds' | 'path'> {
+interface Declaration extends Omit<ReferenceField, 'kinds' | 'path' | 'right'> {
+  readonly right?: ReferenceField['right'] | 'conditional' | 'none';
   readonly kind?: string | readonly string[];
   readonly embeds?: 'InstanceSpec' | 'InstanceTemplate' | 'Object';
 }
@@ -60,7 +61,7 @@ export function buildReferencesModule(kinds: readonly KindDefinition[]): string 
   return [
     '// generated from crds/; do not edit',
     "import type { ReferenceField } from '../references/reference-field.ts';\n",
-    '/** By kind: the references on which a rename, a deletion or a restore acts. */',
+    '/** By kind: the references on which admission, a rename, a deletion or a restore acts. */',
     'export const referenceFields: Readonly<Record<string, readonly ReferenceField[]>> = {',
     ...entries,
     '};\n',
@@ -73,7 +74,7 @@ function listFields(
   all: readonly (readonly [readonly string[], Declaration, unknown])[],
   ofSpec: readonly ReferenceField[],
 ): readonly ReferenceField[] {
-  return all.flatMap(([path, { embeds, kind = [], ...rules }]): readonly ReferenceField[] => {
+  return all.flatMap(([path, { embeds, kind = [], right, ...rules }]): readonly ReferenceField[] => {
     // A template keeps nothing from being deleted; only its replicas do.
     if (embeds === 'InstanceSpec')
       return ofSpec.map((one) => ({
@@ -85,8 +86,9 @@ function listFields(
       return ofSpec.flatMap(({ kinds, rename, ...one }) =>
         rename ? { path: [...path, ...one.path], kinds, rename } : [],
       );
-    return (rules.rename ?? rules.deletion ?? rules.restore)
-      ? [{ path, kinds: [kind].flat(), ...rules }]
+    const checked = right === 'none' || right === 'conditional' ? undefined : right;
+    return (checked ?? rules.rename ?? rules.deletion ?? rules.restore)
+      ? [{ path, kinds: [kind].flat(), ...(checked && { right: checked }), ...rules }]
       : [];
   });
 }
@@ -102,6 +104,7 @@ function readDeclarations(kinds: readonly KindDefinition[]) {
       embeds: { enum: ['InstanceSpec', 'InstanceTemplate', 'Object'] },
       namespace: { const: 'muster-system' },
       form: { enum: ['key', 'withKind'] },
+      right: { enum: ['conditional', 'content', 'get', 'none', 'patch', 'restriction', 'use'] },
       rename: { enum: ['follow', 'warn'] },
       deletion: { enum: ['block', 'warn'] },
       restore: { enum: ['drop', 'note', 'require', 'rewrite'] },
@@ -114,10 +117,12 @@ function readDeclarations(kinds: readonly KindDefinition[]) {
         .flatMap((part) => listTexts(properties[part] ?? {}, [part]))
         .filter(([, declaration]) => declaration !== 'none')
         .map(([path, declaration, mapKeyAt]) => {
-          if (isValid(declaration)) return [path, declaration, mapKeyAt] as const;
-          throw new Error(
-            `${file}: ${path.join('.')} needs a valid x-muster-ref; see "Add a field" in CONTRIBUTING.md`,
-          );
+          const refuse = (lacking: string): Error =>
+            new Error(`${file}: ${path.join('.')} needs ${lacking}; see "Add a field" in CONTRIBUTING.md`);
+          if (!isValid(declaration)) throw refuse('a valid x-muster-ref');
+          if (path[0] === 'spec' && declaration.kind !== undefined && declaration.right === undefined)
+            throw refuse('a right in its x-muster-ref');
+          return [path, declaration, mapKeyAt] as const;
         });
       return [spec.names.kind, all] as const;
     }),

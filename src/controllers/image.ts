@@ -5,7 +5,7 @@ import type { Image } from '../api/generated/image.ts';
 import { images as resource } from '../api/generated/resources.ts';
 import type { Snapshot } from '../api/generated/snapshot.ts';
 import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { formatKey, keyOf } from '../api/resource.ts';
+import { keyInNamespaceOf, formatKey, keyOf } from '../api/resource.ts';
 import { nowLowerBound } from '../base/clock.ts';
 import {
   pruneRemovedMembersStep,
@@ -21,9 +21,18 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { periodicKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listMembersPendingCleanup } from './views/list-members-pending-cleanup.ts';
-import { enqueueOnMemberAvailability, enqueueOnChange, enqueueReferencedObjects } from './views/wakers.ts';
+import {
+  isInSameNamespace,
+  enqueueOnMemberAvailability,
+  enqueueOnChange,
+  enqueueReferencedObjects,
+} from './views/wakers.ts';
 import type { ClusterView } from './views/cluster-view.ts';
 import { readIsDeclared } from './read-is-declared.ts';
+import { restrictionName } from '../api/names.ts';
+import { isMemberInGroups } from '../api/access/restriction.ts';
+import { hasSpecChanged } from '../runtime/what-changed.ts';
+import { importingMemberOf } from '../api/image/image-source.ts';
 
 type ImageDeps = PruneRemovedMembersDeps &
   ExpiryDeps &
@@ -50,6 +59,10 @@ export function createImageController(
   ];
   const depsFor = (image: Image): ImageDeps => ({
     listOnlineMembers,
+    isMemberAllowed(name) {
+      const restriction = informers.restrictions.get(keyInNamespaceOf(image, restrictionName));
+      return isMemberInGroups(informers.members.get(name), restriction?.spec.clusterGroups);
+    },
     memberOfSnapshot(name) {
       const { namespace = 'default' } = image.metadata;
       const { member, takenAt } = snapshots.get(formatKey({ namespace, name }))?.status ?? {};
@@ -92,6 +105,14 @@ export function createImageController(
       alsoOn: [
         enqueueOnMemberAvailability(informers, images, clock),
         enqueueOnChange(clusters, images, clock),
+        enqueueOnChange(informers.restrictions, images, clock, {
+          when: hasSpecChanged,
+          concerns: isInSameNamespace,
+        }),
+        enqueueOnChange(informers.members, images, clock, {
+          when: hasSpecChanged,
+          concerns: (image) => importingMemberOf(image) === undefined,
+        }),
         enqueueOnChange(snapshots, images, clock, {
           when: ({ before, after }) => before?.status?.takenAt !== after?.status?.takenAt,
           concerns: ({ metadata, spec }, { key }) =>

@@ -19,6 +19,7 @@ import type { Client } from '../restore/client.ts';
 import { exportArchive } from '../export/export-archive.ts';
 import { importArchive } from '../restore/run-import.ts';
 import { createClusterApi } from '../runtime/create-cluster-api.ts';
+import { relayUserExtraKey } from '../api/access/relay.ts';
 
 export interface ExportImportDeps {
   readonly memberName: string;
@@ -55,7 +56,7 @@ export function createExportImport(deps: ExportImportDeps): readonly StreamedSub
     async handle(asked) {
       const { namespace = '', object, connectAsUser, stopping: lasting } = asked;
       // An export writes only its temporary snapshots, which are Muster's own as those of an Operation are.
-      const extra = name === 'export' ? { [operationUserExtraKey]: ['true'] } : undefined;
+      const extra = { [name === 'export' ? operationUserExtraKey : relayUserExtraKey]: ['true'] };
       const connectInside = () => connectAsUser(extra);
       const endpoint = { server: `https://${deps.memberName}`, caPem: '', connectInside };
       const clusterApi = createClusterApi(endpoint);

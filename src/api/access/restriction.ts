@@ -3,12 +3,17 @@ import type { Image } from '../generated/image.ts';
 import type { InstanceSet } from '../generated/instance-set.ts';
 import type { Instance, InstanceDevice, InstanceDeviceDisk, InstanceSpec } from '../generated/instance.ts';
 import type { Member } from '../generated/member.ts';
-import type { NetworkForward } from '../generated/network-forward.ts';
 import type { Profile } from '../generated/profile.ts';
 import type { RestrictionSpec } from '../generated/restriction.ts';
 import type { StorageVolume } from '../generated/storage-volume.ts';
 import type { KubernetesObject } from '../meta.ts';
 import { listHostSysctls } from '../instance/sysctl.ts';
+import {
+  findReferences,
+  listFields,
+  type FieldFilter,
+  type ReferenceTarget,
+} from '../references/find-references.ts';
 
 /** A setting of an object that the Restriction of its namespace does not allow. */
 export interface Violation {
@@ -36,7 +41,7 @@ type List = 'clusterGroups' | 'devices' | 'networks' | 'pools';
 // A client computes the expiry from a duration, by its own clock.
 const clientClockToleranceMs = 60_000;
 
-// By kind. Each object has already been validated against the schema of its kind.
+// By kind, the settings other than references. Each object has already been validated against the schema of its kind.
 const finders: Readonly<
   Record<string, (object: never, evaluate: RestrictionContext) => readonly Violation[]>
 > = {
@@ -54,27 +59,26 @@ const finders: Readonly<
       spec.updateStrategy?.type === 'InPlace',
       'the snapshots of InPlace',
     ),
-    ...(spec.volumeClaimTemplates ?? []).flatMap(({ metadata, spec: { pool } }) =>
-      listed(evaluate.allowed, 'pools', pool, `pool ${pool} in volume claim ${metadata.name}`),
-    ),
   ],
-  NetworkForward: ({ spec }: NetworkForward, { allowed }) =>
-    listed(allowed, 'networks', spec.network, `network ${spec.network}`),
   Profile: ({ spec }: Profile, { allowed }) => evaluateSettings(spec, allowed),
   Snapshot: (_snapshot, { allowed }) => flag(allowed, 'snapshots', true, 'a snapshot'),
-  StorageVolume: ({ spec }: StorageVolume, evaluate) => [
-    ...listed(evaluate.allowed, 'pools', spec.pool, `pool ${spec.pool}`),
-    ...evaluateSchedule(spec.snapshots?.schedule, evaluate.allowed),
-    ...evaluateTarget(spec.member, 'spec.member', evaluate),
-  ],
+  StorageVolume: ({ spec }: StorageVolume, { allowed }) =>
+    evaluateSchedule(spec.snapshots?.schedule, allowed),
 };
 
+const isRestricted: FieldFilter = ({ right }) => right === 'restriction';
+
 export function isRestrictedKind(kind: string): boolean {
-  return Object.hasOwn(finders, kind);
+  return Object.hasOwn(finders, kind) || listFields(kind, isRestricted).length > 0;
 }
 
 export function findViolations(object: KubernetesObject, evaluate: RestrictionContext): readonly Violation[] {
-  return finders[object.kind]?.(object as never, evaluate) ?? [];
+  return [
+    ...(finders[object.kind]?.(object as never, evaluate) ?? []),
+    ...findReferences(object, isRestricted).flatMap(({ path, targets }) =>
+      targets.flatMap((target) => evaluateReference(object, path, target, evaluate)),
+    ),
+  ];
 }
 
 /** Describes the violating setting, and what the Restriction allows. */
@@ -98,21 +102,15 @@ export function isMemberInGroups(member: Member | undefined, groups: readonly st
  */
 function evaluateInstance(spec: InstanceSpec, evaluate: RestrictionContext): readonly Violation[] {
   const { allowed, getProfile } = evaluate;
-  const { member, clusterGroup, memberAffinity } = spec.placement ?? {};
   return [
     ...evaluateSettings(spec, allowed),
-    ...instanceProfiles(spec).flatMap((name) =>
-      evaluateSettings(getProfile(name)?.spec ?? {}, allowed).map((found) => ({
-        ...found,
-        asked: `${found.asked} from profile ${name}`,
-      })),
-    ),
-    ...evaluateTarget(member, 'spec.placement.member', evaluate),
+    ...instanceProfiles(spec).flatMap((name) => {
+      const profile = getProfile(name);
+      const all = profile === undefined ? [] : findViolations(profile, evaluate);
+      return all.map((found) => ({ ...found, asked: `${found.asked} from profile ${name}` }));
+    }),
     ...evaluateStandby(spec.standby, allowed),
-    ...evaluateTarget(spec.standby?.member, 'spec.standby.member', evaluate),
-    ...flag(allowed, 'targets', memberAffinity, 'spec.placement.memberAffinity'),
-    ...flag(allowed, 'targets', clusterGroup, 'spec.placement.clusterGroup'),
-    ...listed(allowed, 'clusterGroups', clusterGroup, `cluster group ${clusterGroup ?? ''}`),
+    ...flag(allowed, 'targets', spec.placement?.memberAffinity, 'spec.placement.memberAffinity'),
   ];
 }
 
@@ -151,6 +149,12 @@ function evaluateSettings(settings: Settings, allowed: RestrictionSpec): readonl
     ...flag(allowed, 'nesting', security?.nesting, 'spec.security.nesting'),
     ...flag(allowed, 'lowLevel', security?.idmapSize, 'spec.security.idmapSize'),
     ...flag(allowed, 'lowLevel', resources?.hugePages, 'spec.resources.hugePages'),
+    ...flag(
+      allowed,
+      'lowLevel',
+      findRaisedShare(resources?.cpuAllowance),
+      'a spec.resources.cpuAllowance above 100%',
+    ),
     ...flag(allowed, 'lowLevel', boot?.stopSeconds, 'spec.boot.stopSeconds'),
     // The protection would keep an instance beyond its lifetime.
     ...(allowed.maxLifetimeSeconds !== undefined && security?.protectedFromDeletion === true
@@ -160,6 +164,11 @@ function evaluateSettings(settings: Settings, allowed: RestrictionSpec): readonl
     ...Object.entries(devices).flatMap(([name, device]) => evaluateDevice(name, device, allowed)),
     ...evaluateSchedule(snapshots?.schedule, allowed),
   ];
+}
+
+/** Returns the allowance if it is a weight above the default, which takes CPU time from other tenants. */
+function findRaisedShare(allowance: string | undefined): string | undefined {
+  return allowance?.endsWith('%') === true && Number.parseInt(allowance, 10) > 100 ? allowance : undefined;
 }
 
 function evaluateKernel(
@@ -183,16 +192,13 @@ function evaluateDevice(
   device: InstanceDevice,
   allowed: RestrictionSpec,
 ): readonly Violation[] {
-  const { type, disk, nic } = device;
+  const { type, disk } = device;
   const types: readonly string[] = withRestrictionDefaults(allowed).devices;
   const isRoot = type === 'disk' && disk?.path === '/';
   const isAllowed = type === 'none' || isRoot || types.includes(type);
   return [
     ...(isAllowed ? [] : [{ rule: 'devices', asked: `${type} device ${name}`, detail: device } as const]),
     ...(disk === undefined ? [] : evaluateDisk(name, disk, allowed)),
-    ...(nic === undefined
-      ? []
-      : listed(allowed, 'networks', nic.network, `network ${nic.network} in device ${name}`)),
   ];
 }
 
@@ -201,11 +207,10 @@ function evaluateDisk(
   disk: InstanceDeviceDisk,
   allowed: RestrictionSpec,
 ): readonly Violation[] {
-  const { source = '', shifted, pool } = disk;
+  const { source = '', shifted } = disk;
   return [
     ...flag(allowed, 'hostPaths', source.startsWith('/') && disk, `a host directory in device ${name}`),
     ...flag(allowed, 'lowLevel', shifted, `shifted ids in device ${name}`),
-    ...listed(allowed, 'pools', pool, `pool ${pool ?? ''} in device ${name}`),
   ];
 }
 
@@ -213,18 +218,41 @@ function evaluateSchedule(schedule: string | undefined, allowed: RestrictionSpec
   return schedule === '' ? [] : flag(allowed, 'snapshots', schedule, 'spec.snapshots.schedule');
 }
 
-function evaluateTarget(
-  member: string | undefined,
-  field: string,
-  evaluate: RestrictionContext,
+function evaluateReference(
+  object: KubernetesObject,
+  path: readonly string[],
+  { kind, name }: ReferenceTarget,
+  { allowed, getMember }: RestrictionContext,
 ): readonly Violation[] {
-  const { allowed, getMember } = evaluate;
-  if (member === undefined) return [];
-  const outside: Violation = { rule: 'clusterGroups', asked: `member ${member} in ${field}` };
-  return [
-    ...flag(allowed, 'targets', member, field),
-    ...(isMemberInGroups(getMember(member), allowed.clusterGroups) ? [] : [outside]),
-  ];
+  const field = path.join('.').replace(/^spec\.template\./, '');
+  switch (kind) {
+    case 'Member': {
+      const outside: Violation = { rule: 'clusterGroups', asked: `member ${name} in ${field}` };
+      return [
+        ...flag(allowed, 'targets', name, field),
+        ...(isMemberInGroups(getMember(name), allowed.clusterGroups) ? [] : [outside]),
+      ];
+    }
+    case 'ClusterGroup':
+      return [
+        ...flag(allowed, 'targets', name, field),
+        ...listed(allowed, 'clusterGroups', name, `cluster group ${name}`),
+      ];
+    case 'Network':
+      return listed(allowed, 'networks', name, `network ${name}${describeHolder(object, path)}`);
+    case 'StoragePool':
+      return listed(allowed, 'pools', name, `pool ${name}${describeHolder(object, path)}`);
+    default:
+      throw new Error(`a Restriction has no rule for a ${kind}`);
+  }
+}
+
+/** Names the device or the volume claim that the path leads into, if any. */
+function describeHolder(object: KubernetesObject, path: readonly string[]): string {
+  if (path.includes('devices')) return ` in device ${path[path.indexOf('devices') + 1] ?? ''}`;
+  if (path[1] !== 'volumeClaimTemplates') return '';
+  const claim = (object as InstanceSet).spec.volumeClaimTemplates?.[Number(path[2])]; // only a set has the field
+  return ` in volume claim ${claim?.metadata.name ?? ''}`;
 }
 
 function flag(allowed: RestrictionSpec, rule: Flag, value: unknown, asked: string): readonly Violation[] {
@@ -236,12 +264,10 @@ function flag(allowed: RestrictionSpec, rule: Flag, value: unknown, asked: strin
 function listed(
   allowed: RestrictionSpec,
   rule: Exclude<List, 'devices'>,
-  name: string | undefined,
+  name: string,
   asked: string,
 ): readonly Violation[] {
-  return name === undefined || (withRestrictionDefaults(allowed)[rule]?.includes(name) ?? true)
-    ? []
-    : [{ rule, asked }];
+  return (withRestrictionDefaults(allowed)[rule]?.includes(name) ?? true) ? [] : [{ rule, asked }];
 }
 
 /** The defaults are LXD's, except that LXD has no key for a TPM or a standby copy. An absent list allows everything. */

@@ -24,7 +24,7 @@ export interface RestrictionSpec {
    */
   nesting?: boolean | undefined;
   /**
-   * Whether resources.hugePages, boot.stopSeconds, security.idmapSize, linux.kernelModules, raw.idmap, raw.lxc, sysctls of the whole host and shifted disks may be set. Default false. LXD: restricted.containers.lowlevel, restricted.virtual-machines.lowlevel.
+   * Whether resources.hugePages, boot.stopSeconds, security.idmapSize, linux.kernelModules, raw.idmap, raw.lxc, sysctls of the whole host, shifted disks and a resources.cpuAllowance above 100% may be set. Default false. LXD: restricted.containers.lowlevel, restricted.virtual-machines.lowlevel.
    */
   lowLevel?: boolean | undefined;
   /**
@@ -61,7 +61,7 @@ export interface RestrictionSpec {
    */
   clusterGroups?: string[] | undefined;
   /**
-   * Whether instances and volumes may target members by name, group or label. Users who may change the Restriction are exempt. Default false. LXD: restricted.cluster.target.
+   * Whether instances, volumes and images may target members by name, group or label. Users who may change the Restriction are exempt. Default false. LXD: restricted.cluster.target.
    */
   targets?: boolean | undefined;
   /**

@@ -15,6 +15,8 @@ export interface ReferenceTarget extends ObjectName {
 /** One value of a reference field. */
 export interface FoundReference {
   readonly field: ReferenceField;
+  /** The field's path, with the keys and indexes of this value in place of `*`. */
+  readonly path: readonly string[];
   /** It names whichever of these exists. */
   readonly targets: readonly ReferenceTarget[];
   readonly isOptional: boolean;
@@ -74,10 +76,10 @@ export function mapReferences<T extends Referrer>(
 ): T {
   return listFields(object.kind, isChosen).reduce(
     (before, field) =>
-      mapStringsAtPath(before, field.path, (value, holder) => {
+      mapStringsAtPath(before, field.path, (value, holder, path) => {
         if (isVolumeClaim(object, field, value)) return value;
         const targets = resolve(field, value, holder, object.metadata.namespace);
-        return change({ field, targets, isOptional: holder['optional'] === true }, value);
+        return change({ field, path, targets, isOptional: holder['optional'] === true }, value);
       }) as T, // only texts have changed
     object,
   );
@@ -87,13 +89,16 @@ export function mapReferences<T extends Referrer>(
 export function mapStringsAtPath(
   value: unknown,
   [first, ...rest]: readonly string[],
-  change: (text: string, holder: Holder) => string | undefined,
+  change: (text: string, holder: Holder, path: readonly string[]) => string | undefined,
   holder: Holder = {},
+  path: readonly string[] = [],
 ): unknown {
-  if (first === undefined) return typeof value === 'string' ? change(value, holder) : value;
+  if (first === undefined) return typeof value === 'string' ? change(value, holder, path) : value;
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) {
-    const items = value.map((item) => mapStringsAtPath(item, rest, change));
+    const items = value.map((item, index) =>
+      mapStringsAtPath(item, rest, change, {}, [...path, String(index)]),
+    );
     const isSame = items.every((item, index) => item === value[index]);
     return isSame ? (value as unknown) : [...new Set(items)].filter((item) => item !== undefined);
   }
@@ -102,7 +107,7 @@ export function mapStringsAtPath(
   if (own['type'] === 'none') return value;
   let result = own;
   for (const key of first === '*' ? Object.keys(own) : [first]) {
-    const after = mapStringsAtPath(own[key], rest, change, own);
+    const after = mapStringsAtPath(own[key], rest, change, own, [...path, key]);
     if (after === own[key]) continue;
     const { [key]: _removed, ...others } = result;
     result = after === undefined ? others : { ...result, [key]: after };

@@ -8,6 +8,13 @@ export interface ReferenceField {
   readonly namespace?: string;
   /** `key`: the value is NAMESPACE/NAME. `withKind`: the field `kind` beside it chooses among the kinds. */
   readonly form?: 'key' | 'withKind';
+  /**
+   * What a user needs to add the reference. `get`, `patch` and `use` are verbs on the target, and `content` is `get` on its
+   * subresource `content`. `restriction`: the namespace's Restriction must allow the target.
+   * A spec's reference must declare one of these, or `none` if naming the target gives no access to it, or `conditional` if
+   * the right depends on other fields and the kind's own admission rule checks it. Those two are absent here.
+   */
+  readonly right?: 'content' | 'get' | 'patch' | 'restriction' | 'use';
   /** `follow`: it gets the new name. `warn`: only its owner may change it, so the user is told. */
   readonly rename?: 'follow' | 'warn';
   /**

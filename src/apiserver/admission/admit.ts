@@ -80,6 +80,7 @@ import { admitEncryption } from './encryption.ts';
 import { admitShutdown } from './shutdown.ts';
 import { admitVirtualAddress } from './virtual-address.ts';
 import { admitWitnessRole, admitWorkloadOnWitness } from './witness.ts';
+import { admitUploadMember } from './upload-member.ts';
 
 /** The Cluster object holds all cluster settings, such as the number of voters, so it cannot be deleted. */
 const admitSettings: AdmissionRule = ({ operation, kind, place }) => {
@@ -165,6 +166,7 @@ const rules: readonly AdmissionRule[] = [
   admitEphemeral,
   admitSkipTrash,
   admitExpiry,
+  admitUploadMember,
   admitRestriction,
   admitNewUser,
   // After the rules that would refuse the fields that it sets.

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import { restoredByAnnotation, restoredFromAnnotation } from '../../api/cluster/backup.ts';
-import type { InstanceSpec } from '../../api/generated/instance.ts';
-import { images, instances, instanceSets, profiles } from '../../api/generated/resources.ts';
+import { restoreUserExtraKey } from '../../api/cluster/backup.ts';
+import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
+import { instances, instanceSets, profiles, snapshots } from '../../api/generated/resources.ts';
 import { hwaddrsAnnotation, readKeptHwaddrs } from '../../api/instance/kept-hwaddrs.ts';
 import { listDeviceFaults, type DeviceFault } from '../../api/instance/list-device-faults.ts';
 import { listUnknownLxcKeys } from '../../api/instance/raw-lines.ts';
@@ -9,8 +9,7 @@ import { linkOfUser } from '../../api/link/link.ts';
 import { transferUser } from '../../api/link/replica.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { controllersGroup } from '../../api/names.ts';
-import { exportedAnnotation } from '../../api/storage/snapshot-content.ts';
-import { asObject, valueAt, type JsonObject } from '../../base/json-object.ts';
+import { asObject, valueAt } from '../../base/json-object.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
@@ -33,43 +32,43 @@ export const admitDevices: AdmissionRule = (request, deps) => {
     const field = `metadata.annotations[${hwaddrsAnnotation}]`;
     throw invalidObject(kind.served, place.name, [fieldCause.forbidden(field, problem)]);
   }
-  const list = (of: JsonObject): readonly DeviceFault[] => {
-    const spec = asObject(valueAt(of, path)) as InstanceSpec; // validated before admission, or by admitInstanceSet for a template
-    const faults = listDeviceFaults(spec.devices ?? {}, spec.type === 'virtual-machine');
-    return [
-      ...faults.map((one) => ({ ...one, field: `devices.${one.field}` })),
-      ...listUnknownLxcKeys(spec.raw?.lxc).map((key) => ({
-        field: 'raw.lxc',
-        problem: `LXC has no key ${key}`,
-      })),
-    ];
-  };
-  const known = stored === undefined ? [] : list(stored);
-  const causes = list(object)
+  const list = (of: object | undefined): readonly DeviceFault[] =>
+    listSpecFaults(asObject(valueAt(of, path))); // validated before admission, or by admitInstanceSet for a template
+  const faults = list(object);
+  if (faults.length === 0 || isCopyByCluster(request)) return undefined;
+  const known = list(stored ?? findOriginal(request, deps));
+  const causes = faults
     .filter((fault) => !known.some((one) => isDeepStrictEqual(one, fault)))
     .map(({ field, problem }) => fieldCause.forbidden([...path, field].join('.'), problem));
-  if (causes.length > 0 && !isCopyOfStoredSpec(request, deps))
-    throw invalidObject(kind.served, place.name, causes);
+  if (causes.length > 0) throw invalidObject(kind.served, place.name, causes);
   return undefined;
 };
 
-/** Whether the write repeats a spec that was stored before: a replica, a transfer, a copy, a rename, an import or a restore. */
-export function isCopyOfStoredSpec(
-  { object, place, stored, user }: AdmissionRequest,
-  { store }: WriteDeps,
-): boolean {
+/** Whether the writer's identity shows that it repeats a stored spec: a replica, a transfer, an adoption or a restore. */
+export function isCopyByCluster({ object, stored, user }: AdmissionRequest): boolean {
   const isTransfer = user.name === transferUser || linkOfUser(user.name) !== undefined;
   if (isTransfer || user.groups.includes(controllersGroup)) return true;
-  const isNew = (...path: string[]): boolean =>
-    valueAt(object, path) !== undefined && valueAt(object, path) !== valueAt(stored, path);
-  if ([restoredByAnnotation, restoredFromAnnotation].some((key) => isNew('metadata', 'annotations', key)))
-    return true;
-  if (stored !== undefined) return false;
-  // Only an object that is being restored with its disk is created with `status.member`.
-  if (isNew('spec', 'from') || isNew('spec', 'renamedFrom') || isNew('status', 'member')) return true;
-  const name = valueAt(object, ['spec', 'image']);
-  if (typeof name !== 'string') return false;
-  const image = viewStore(store).get(images, { namespace: place.namespace ?? '', name });
-  // The dry run of an import names the image "import", because the disk is not uploaded yet.
-  return image === undefined ? name === 'import' : exportedAnnotation in (image.metadata.annotations ?? {});
+  // Only the verb "restore" creates an object with a status.
+  const hasDisk = stored === undefined && valueAt(object, ['status', 'member']) !== undefined;
+  return hasDisk || user.extra?.[restoreUserExtraKey] !== undefined;
+}
+
+/** Returns the stored instance that a new one is a copy or the new name of. */
+function findOriginal({ kind, object, place }: AdmissionRequest, { store }: WriteDeps): Instance | undefined {
+  if (kind.served.plural !== instances.plural) return undefined;
+  const { from, renamedFrom } = (object as unknown as Instance).spec; // validated before admission
+  const view = viewStore(store);
+  const copied = from?.kind === 'Snapshot' ? view.get(snapshots, { ...place, name: from.name }) : undefined;
+  const name = renamedFrom ?? copied?.spec.of.name;
+  return name === undefined ? undefined : view.get(instances, { ...place, name });
+}
+
+function listSpecFaults({ devices = {}, raw, type }: InstanceSpec): readonly DeviceFault[] {
+  return [
+    ...listDeviceFaults(devices, type === 'virtual-machine').map((one) => ({
+      ...one,
+      field: `devices.${one.field}`,
+    })),
+    ...listUnknownLxcKeys(raw?.lxc).map((key) => ({ field: 'raw.lxc', problem: `LXC has no key ${key}` })),
+  ];
 }

@@ -12,11 +12,11 @@ import { subnetsOfSpan } from '../../base/net/address-ranges.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRule } from './admission-rule.ts';
-import { isCopyOfStoredSpec } from './devices.ts';
+import { isCopyByCluster } from './devices.ts';
 import { viewStore } from './store-view.ts';
 
 /** Rejects what the schema cannot: ranges that hold no address, and a name that a rule would read as an address. */
-export const admitAcl: AdmissionRule = (request, deps) => {
+export const admitAcl: AdmissionRule = (request) => {
   const { kind, object, place, stored, subresource } = request;
   if (kind.served.group !== musterGroup || kind.served.plural !== networkACLs.plural) return undefined;
   if (object === undefined || subresource !== undefined) return undefined;
@@ -33,7 +33,7 @@ export const admitAcl: AdmissionRule = (request, deps) => {
         ),
     ),
   );
-  if (stored === undefined && isIP(toLxdName(place.name)) !== 0 && !isCopyOfStoredSpec(request, deps))
+  if (stored === undefined && isIP(toLxdName(place.name)) !== 0 && !isCopyByCluster(request))
     causes.push(fieldCause.forbidden('metadata.name', 'the name of an ACL cannot be an IP address'));
   if (causes.length > 0) throw invalidObject(kind.served, place.name, causes);
   return undefined;

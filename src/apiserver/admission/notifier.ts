@@ -1,21 +1,18 @@
 import { events, secrets } from '../../api/builtin.ts';
-import * as resources from '../../api/generated/resources.ts';
-import { musterGroup } from '../../api/meta.ts';
+import { notifiers } from '../../api/generated/resources.ts';
 import { agentComponent, controllerComponent, manifestsComponent, systemNamespace } from '../../api/names.ts';
 import { asText, valueAt, type JsonObject } from '../../base/json-object.ts';
 import { requirePermission } from '../authz/authorizer.ts';
+import type { KindRegistry } from '../registry/kind-registry.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { eventPrefix, prefixOf } from '../registry/storage-key.ts';
 import type { AdmissionRule } from './admission-rule.ts';
+import { isClusterEvent, mayUseClusterEvents } from '../authz/cluster-events.ts';
 
-const notifierPrefix = prefixOf(resources.notifiers);
+const notifierPrefix = prefixOf(notifiers);
 const ownNames = new Set(
   [agentComponent, controllerComponent, manifestsComponent, 'muster', 'musterd'].map(toLetters),
 );
-const clusterKinds = new Set([
-  'node',
-  ...Object.values(resources).flatMap(({ kind, namespaced }) => (namespaced ? [] : kind.toLowerCase())),
-]);
 
 /** A Notifier sends its Secret and the Events of every namespace to a server that the writer chooses. */
 export const admitNotifier: AdmissionRule = ({ kind, object, subresource, user }, { authorizer }) => {
@@ -36,16 +33,18 @@ export const admitNotifier: AdmissionRule = ({ kind, object, subresource, user }
  * Keeps tenants from forging the Events that Notifiers and administrators trust: those from Muster's own components, and those
  * about the cluster itself, which are stored in the namespace `default`.
  */
-export const admitSystemEvent: AdmissionRule = ({ kind, place, object, stored, user }, { authorizer }) => {
+export const admitSystemEvent: AdmissionRule = (
+  { kind, place, object, stored, user },
+  { authorizer, registry },
+) => {
   if (kind.prefix !== eventPrefix || object === undefined) return undefined;
-  const problem = findClaim(object) ?? (stored && findClaim(stored));
+  const problem = findClaim(object, registry) ?? (stored && findClaim(stored, registry));
   if (problem === undefined) return undefined;
-  if (authorizer.decide(user, { verb: 'create', group: '', resource: events.plural }).isAllowed)
-    return undefined;
+  if (mayUseClusterEvents(authorizer, user, 'create', '')) return undefined;
   throw forbiddenWrite(kind, place.name, problem);
 };
 
-function findClaim(event: JsonObject): string | undefined {
+function findClaim(event: JsonObject, registry: KindRegistry): string | undefined {
   const at = (...path: string[]): string => asText(valueAt(event, path));
   // kubectl shows the deprecated source instead of the reporting component.
   const reporters = [
@@ -54,11 +53,7 @@ function findClaim(event: JsonObject): string | undefined {
   ];
   if (reporters.some(resemblesOwnComponent))
     return "the reporting component is one of Muster's own components; report under another name";
-  const kind = (at('involvedObject', 'kind') || at('regarding', 'kind')).toLowerCase();
-  const apiVersion = at('involvedObject', 'apiVersion') || at('regarding', 'apiVersion');
-  const isOtherGroup = apiVersion.includes('/') && !apiVersion.startsWith(`${musterGroup}/`);
-  const isOwnKind = !isOtherGroup || at('involvedObject', 'namespace') + at('regarding', 'namespace') === '';
-  return isOwnKind && clusterKinds.has(kind)
+  return isClusterEvent(event, registry)
     ? 'an Event about an object of the whole cluster needs permission to create Events in all namespaces'
     : undefined;
 }

@@ -1,80 +1,98 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { InstanceSpec } from '../../api/generated/instance.ts';
-import { instances, instanceSets, profiles, replicators, transfers } from '../../api/generated/resources.ts';
+import { secrets } from '../../api/builtin.ts';
+import type { Operation } from '../../api/generated/operation.ts';
 import {
-  listReferences,
-  listReferencesWithProfiles,
-  pluralOfSource,
-  type SecretOrConfigMapRef,
-} from '../../api/instance/inputs.ts';
-import { findForbiddenProfileRef } from '../../api/instance/withheld-profile.ts';
+  instances,
+  instanceSets,
+  operations,
+  profiles,
+  replicators,
+  transfers,
+} from '../../api/generated/resources.ts';
+import { pluralOfSource } from '../../api/instance/inputs.ts';
+import { linkOfUser } from '../../api/link/link.ts';
 import { transferUser } from '../../api/link/replica.ts';
-import { musterGroup } from '../../api/meta.ts';
+import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
 import { systemNamespace } from '../../api/names.ts';
-import { asObject, valueAt, type JsonObject } from '../../base/json-object.ts';
+import { resourceOfKind } from '../../api/references/find-references.ts';
+import { listReferenceUses, type ReferenceUse } from '../../api/references/list-reference-uses.ts';
+import { asObject } from '../../base/json-object.ts';
+import type { User } from '../authn/user.ts';
 import { findUncoveredPermissions } from '../authz/find-uncovered-permissions.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
-import { viewStore } from './store-view.ts';
+import { viewStore, type StoreView } from './store-view.ts';
 
-const specPaths: ReadonlyMap<string, readonly string[]> = new Map([
-  [instances.plural, ['spec']],
-  [profiles.plural, ['spec']],
-  [instanceSets.plural, ['spec', 'template', 'spec']],
-]);
+const kindsWithProfiles = [instances.kind, instanceSets.kind];
+const kindsWithInputs = [...kindsWithProfiles, profiles.kind];
 
 /**
- * An instance exposes what it references, so adding a reference, or a profile that has one, requires permission to read it.
+ * An object exposes what it references. So adding a reference, or a profile that has one, requires the right that
+ * `x-muster-ref` declares for it. A stored reference stays valid.
  */
 export const admitReferences: AdmissionRule = (request, deps) => {
-  const { kind, object, place, stored, subresource } = request;
+  const { kind, object, place, stored, subresource, user } = request;
   if (kind.served.group !== musterGroup || object === undefined || subresource !== undefined)
     return undefined;
   const { plural } = kind.served;
   if (plural === transfers.plural || plural === replicators.plural) checkTransfer(request, deps);
-  const path = specPaths.get(plural);
-  if (path === undefined) return undefined;
-  const { namespace = '' } = place;
   const view = viewStore(deps.store);
-  const list = (of: JsonObject): readonly SecretOrConfigMapRef[] => {
-    const spec = asObject(valueAt(of, path)) as InstanceSpec; // validated before admission, or by admitInstanceSet for a template
-    if (plural === profiles.plural) return listReferences(spec);
-    // Skip a profile that is withheld from the object: its references have not been checked, and must not count as allowed.
-    return listReferencesWithProfiles(spec, (name) => {
-      const profile = view.get(profiles, { namespace, name });
-      return profile && findForbiddenProfileRef(of, profile) === undefined ? profile : undefined;
-    });
-  };
-  const known = new Set((stored === undefined ? [] : list(stored)).map(identify));
-  for (const reference of list(object))
-    if (!known.has(identify(reference))) checkReference(request, deps, reference);
+  const list = (of: object | undefined): readonly ReferenceUse[] =>
+    of === undefined
+      ? []
+      : listReferenceUses(of as KubernetesObject, (name) => view.get(profiles, { ...place, name })); // validated before admission
+  const known = new Set(list(stored ?? findOperatedInstance(request, view)).map(identify));
+  for (const use of list(object))
+    if (!known.has(identify(use)) && !isGivenWithLink(user, use)) checkUse(request, deps, use);
   return undefined;
 };
 
-function checkReference(
+/** An Operation may name what its instance references already, as in a rebuild from the same image. */
+function findOperatedInstance(
+  { kind, object, place }: AdmissionRequest,
+  view: StoreView,
+): object | undefined {
+  if (kind.served.plural !== operations.plural) return undefined;
+  const { of } = (object as unknown as Operation).spec; // validated before admission
+  return of.kind === instances.kind ? view.get(instances, { ...place, name: of.name }) : undefined;
+}
+
+/** A Transfer or a link that may create instances can fetch any disk of the namespace, but has no rule for content. */
+function isGivenWithLink({ name }: User, { right }: ReferenceUse): boolean {
+  return right === 'content' && (name === transferUser || linkOfUser(name) !== undefined);
+}
+
+function checkUse(
   { kind, place, user }: AdmissionRequest,
   { authorizer }: WriteDeps,
-  { kind: source, name }: SecretOrConfigMapRef,
+  { kind: target, name, namespace, right }: ReferenceUse,
 ): void {
-  const { namespace = '' } = place;
-  const what = `it references ${source} "${name}"${kind.served.plural === profiles.plural ? '' : ' directly or through a profile'}`;
-  if (source === 'Secret' && namespace === systemNamespace)
+  const route = kindsWithProfiles.includes(kind.served.kind) ? ' directly or through a profile' : '';
+  const what = `it references ${target} "${name}"${route}`;
+  if (target === secrets.kind && namespace === systemNamespace && kindsWithInputs.includes(kind.served.kind))
     throw forbiddenWrite(
       kind,
       place.name,
       `${what}, but the Secrets of ${systemNamespace} are the cluster's own; use another namespace`,
     );
-  const right = { verb: 'get', group: '', resource: pluralOfSource[source], namespace, name };
-  if (!authorizer.decide(user, right).isAllowed)
-    throw forbiddenWrite(
-      kind,
-      place.name,
-      `${what}, and user "${user.name}" may not get that; grant it in namespace ${namespace}, or remove the reference`,
-    );
+  const { apiVersion, plural: resource } = resourceOfKind(target);
+  const group = apiVersion === secrets.apiVersion ? '' : musterGroup;
+  const action = right === 'content' ? { verb: 'get', subresource: 'content' } : { verb: right };
+  if (
+    authorizer.decide(user, { ...action, group, resource, name, ...(namespace && { namespace }) }).isAllowed
+  )
+    return;
+  const lacking = right === 'content' ? `get its content (${resource}/content)` : `${right} that`;
+  const where = namespace === undefined ? '' : ` in namespace ${namespace}`;
+  throw forbiddenWrite(
+    kind,
+    place.name,
+    `${what}, and user "${user.name}" may not ${lacking}; grant it${where}, or remove the reference`,
+  );
 }
 
-function identify({ kind, name, key = '' }: SecretOrConfigMapRef): string {
-  return `${kind}/${name}/${key}`;
+function identify({ kind, namespace, name, right, extent }: ReferenceUse): string {
+  return JSON.stringify([kind, namespace, name, right, extent]);
 }
 
 /** Transfers create instances as their own user, whose access to Secrets and ConfigMaps must not leak to their creator. */

@@ -1,6 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { backupLabel } from '../../api/cluster/backup.ts';
-import { instances, members, profiles, restrictions, snapshots } from '../../api/generated/resources.ts';
+import {
+  images,
+  instances,
+  members,
+  profiles,
+  restrictions,
+  snapshots,
+} from '../../api/generated/resources.ts';
+import type { Image } from '../../api/generated/image.ts';
 import type { RestrictionSpec } from '../../api/generated/restriction.ts';
 import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
 import { controllersGroup, membersGroup, restrictionName } from '../../api/names.ts';
@@ -21,6 +29,7 @@ import { type JsonObject, valueAt } from '../../base/json-object.ts';
 import type { ResourceContext } from '../verbs/resource-context.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { viewStore } from './store-view.ts';
+import { isContentOnMember, isRelayed } from './upload-member.ts';
 
 const maxReported = 5;
 
@@ -109,6 +118,7 @@ function isExcused({ rule }: Violation, request: AdmissionRequest, deps: WriteDe
   const { operation, kind, user, object = {} } = request;
   // Only the verb "restore" creates an object with a status, and such an object already exists on its host.
   if (operation === 'create' && valueAt(object, ['status', 'member']) !== undefined) return true;
+  if (kind.served.kind === images.kind && rule !== 'backups') return mayNameImageMember(rule, request, deps);
   const isSnapshot = kind.served.kind === snapshots.kind;
   if (!user.groups.includes(controllersGroup))
     return (rule === 'targets' || rule === 'backups' || isSnapshot) && maySetRestrictions(user, deps);
@@ -124,6 +134,17 @@ function isExcused({ rule }: Violation, request: AdmissionRequest, deps: WriteDe
   }
   // Renaming a member updates the references to it.
   return operation === 'update' && (rule === 'targets' || rule === 'clusterGroups');
+}
+
+/** Controllers may set Restrictions too. They name the member that holds the original of a shared Image. */
+function mayNameImageMember(
+  rule: Violation['rule'],
+  { object, user }: AdmissionRequest,
+  deps: WriteDeps,
+): boolean {
+  if (maySetRestrictions(user, deps)) return true;
+  const image = object as unknown as Image; // validated before admission
+  return isRelayed(user) && (rule === 'targets' || isContentOnMember(image, viewStore(deps.store)));
 }
 
 function maySetRestrictions(user: User, { authorizer }: WriteDeps): boolean {

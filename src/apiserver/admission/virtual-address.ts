@@ -17,6 +17,7 @@ export const admitVirtualAddress: AdmissionRule = ({ kind, object, place, stored
   const refuse = (problem: string): Error =>
     invalidObject(kind.served, place.name, [fieldCause.invalid(path.join('.'), address, problem)]);
   if (isIP(address) === 0) throw refuse('write an IPv4 or IPv6 address, without a port');
+  if (address.includes('%')) throw refuse('write the address without a zone');
   const owner = viewStore(store)
     .list(members)
     .find(({ spec }) => {

@@ -1,4 +1,4 @@
-import { isIP, isIPv4, isIPv6 } from 'node:net';
+import { isIP, isIPv4 } from 'node:net';
 
 const uuid = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/iu;
 const hostnameLabel = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/iu;
@@ -22,9 +22,9 @@ export const stringFormats: Readonly<Record<string, (text: string) => boolean>> 
   duration: isDuration,
   email: (text) => email.test(text),
   hostname: isHostname,
-  ip: (text) => isIP(text) !== 0,
+  ip: (text) => familyOf(text) !== 0,
   ipv4: isIPv4,
-  ipv6: isIPv6,
+  ipv6: (text) => familyOf(text) === 6,
   mac: (text) => mac.test(text),
   uri: (text) => text.startsWith('/') || URL.canParse(text),
   uuid: (text) => uuid.test(text),
@@ -35,6 +35,11 @@ export const integerFormats: Readonly<Record<string, (value: number) => boolean>
   int32: (value) => value >= -(2 ** 31) && value < 2 ** 31,
   uint32: (value) => value >= 0 && value < 2 ** 32,
 };
+
+/** Returns 0 for an address with a zone, as in `fe80::1%eth0`, which Node accepts and Kubernetes does not. */
+function familyOf(text: string): number {
+  return text.includes('%') ? 0 : isIP(text);
+}
 
 function isDate(text: string): boolean {
   if (!date.test(text)) return false;
@@ -67,6 +72,6 @@ function isHostname(text: string): boolean {
 function isCidr(text: string): boolean {
   const [address, prefix, ...more] = text.split('/');
   if (address === undefined || prefix === undefined || more.length > 0) return false;
-  const family = isIP(address);
+  const family = familyOf(address);
   return family !== 0 && /^\d{1,3}$/u.test(prefix) && Number(prefix) <= (family === 4 ? 32 : 128);
 }

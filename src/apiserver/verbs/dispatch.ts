@@ -31,6 +31,7 @@ import type { ResourceContext, VerbResult } from './resource-context.ts';
 import { updateObject } from './write/update-object.ts';
 import { type WatchDeps, watchObjects } from './watch/watch-objects.ts';
 import { describeError } from '../../base/describe-error.ts';
+import { hideClusterEvents } from './hide-cluster-events.ts';
 
 /** The combined dependencies of all verbs. */
 export interface DispatchDeps
@@ -73,7 +74,8 @@ const neverAPage = {
   'x-content-type-options': 'nosniff',
 };
 
-export async function dispatch(deps: DispatchDeps, context: ResourceContext): Promise<VerbResult> {
+export async function dispatch(deps: DispatchDeps, given: ResourceContext): Promise<VerbResult> {
+  const context = hideClusterEvents(deps, given);
   const { info, kind } = context;
   const { verb, name, subresource } = info;
   if (kind.served.isAbsent === true) return dispatchAbsent(deps, context);

@@ -17,6 +17,8 @@ export interface ResourceContext {
   readonly term: number | undefined;
   /** Whether the request is still authorized. Logins and roles can be revoked while a watch is open. */
   readonly isStillAllowed: () => Promise<boolean>;
+  /** Whether the user may not see this object of the collection. */
+  readonly isHidden?: (object: JsonObject) => boolean;
 }
 
 export interface ObjectResult {

@@ -32,6 +32,7 @@ import { redeemTrustToken, addTrustedClient } from '../../runtime/trusted-client
 import type { MemberContext } from './member-context.ts';
 import { createPasswordCheck } from '../../membership/trust/password-check.ts';
 import { listUngrantedHostAccess } from '../../api/instance/automatic-grants.ts';
+import { relayUserExtraKey } from '../../api/access/relay.ts';
 
 export interface ServeLxdDeps {
   readonly context: MemberContext;
@@ -152,7 +153,11 @@ function describeCaller({ apiServer, store }: ServeLxdDeps, exchange: Exchange, 
     groups: user.groups,
     protocol: 'tls',
     address: exchange.log.address,
-    connect: () => apiServer.connectInside(user, exchange.log.address),
+    connect: () =>
+      apiServer.connectInside(
+        { ...user, extra: { ...user.extra, [relayUserExtraKey]: ['true'] } },
+        exchange.log.address,
+      ),
     readCertificate: () => readPeerCertificate(connectionOf(exchange.request))?.toString(),
     readBytes: () => readBody(exchange),
     listBoundNamespaces: () => listBoundNamespaces(store, user),

@@ -21,6 +21,7 @@ import { listAll, read, dryRunCreate, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import { dropConflictingAddresses, type AdaptedSpec } from './adapt-spec.ts';
 import { buildSnapshot, isInstance, withImage, type InstanceOrVolume } from './restore-plan.ts';
+import { dropFaultySettings } from './drop-faulty-settings.ts';
 
 export interface ImportRequest {
   readonly kind: SnapshotOf['kind'];
@@ -114,9 +115,11 @@ async function draftInstance(
   if (instance === undefined) throw apiError('BadRequest', 'the file contains a volume, not an instance');
   const { name = instance.name, target, isPrepared = false } = order;
   await requireFreeName(client, name);
-  const { spec, notes } = isPrepared
-    ? withoutRequests(instance.spec)
-    : await withFreeAddresses(client, specForImport(instance.spec, 'import'));
+  const { spec, notes } = dropFaultySettings(
+    isPrepared
+      ? withoutRequests(instance.spec)
+      : await withFreeAddresses(client, specForImport(instance.spec, 'import')),
+  );
   const placement = target === undefined ? spec.placement : { member: target };
   const { apiVersion, kind } = instances;
   const { labels, annotations } = copyLabelsAndAnnotations(instance);

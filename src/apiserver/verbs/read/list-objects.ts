@@ -13,9 +13,9 @@ import { type Selection, parseSelection } from './selection.ts';
 const longPage = { from: 500, factor: 4 };
 
 export async function listObjects(deps: ReadDeps, context: ResourceContext): Promise<ListResult> {
-  const { exchange, kind } = context;
+  const { exchange } = context;
   const options = withPageSize(parseListOptions(exchange.url.searchParams), context);
-  const selection = parseSelection(exchange.url.searchParams, kind);
+  const selection = parseSelection(exchange.url.searchParams, context);
   // A continued list waits only for its token's revision, which a lagging member may not have reached.
   const wanted = options.token === undefined ? options.revision : snapshotOf(options.token);
   await waitForCacheRevision(deps, wanted, exchange.signal);

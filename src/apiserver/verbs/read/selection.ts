@@ -1,6 +1,6 @@
 import type { ObjectMeta } from '../../../api/meta.ts';
 import { metadataOf } from '../../registry/metadata-of.ts';
-import type { ResourceKind } from '../../registry/resource-kind.ts';
+import type { ResourceContext } from '../resource-context.ts';
 import type { StoredEntry } from '../../../consensus/store/store.ts';
 import { storedBytesInclude } from '../../builtin-controllers/ownership-index.ts';
 import type { OpenApiSchema } from '../../schema/open-api-schema.ts';
@@ -16,24 +16,25 @@ import { matchesLabels, parseLabelSelector } from '../../selectors/label-selecto
 
 /** The objects of a collection that a request selects. */
 export interface Selection {
-  /** True when no selector was given: everything matches. */
+  /** True when no selector was given and nothing is hidden: everything matches. */
   readonly isEverything: boolean;
   /** Calls `decode` only if the stored bytes do not rule the object out. */
   matches(entry: StoredEntry, decode: (entry: StoredEntry) => JsonObject): boolean;
 }
 
-export function parseSelection(query: URLSearchParams, kind: ResourceKind): Selection {
+export function parseSelection(query: URLSearchParams, { isHidden, kind }: ResourceContext): Selection {
   const labels = parseLabelSelector(query.get('labelSelector') ?? '');
   const fields = parseFieldSelector(query.get('fieldSelector') ?? '');
   checkFieldSelector(fields, kind.served);
   const marks = listMarks(fields, kind.served);
   return {
-    isEverything: labels.length === 0 && fields.length === 0,
+    isEverything: labels.length === 0 && fields.length === 0 && isHidden === undefined,
     matches(entry, decode) {
       if (!marks.every((mark) => storedBytesInclude(entry, mark))) return false;
       const object = decode(entry);
       const metadata: ObjectMeta = metadataOf(object);
       return (
+        isHidden?.(object) !== true &&
         matchesLabels(labels, metadata.labels) &&
         matchesFields(fields, (field) => kind.schema.selectableValue(object, field))
       );

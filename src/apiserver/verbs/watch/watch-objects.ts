@@ -32,7 +32,7 @@ export async function watchObjects(deps: WatchDeps, context: ResourceContext): P
   const { exchange, kind, representation } = context;
   const query = exchange.url.searchParams;
   const options = parseWatchOptions(query);
-  const selection = parseSelection(query, kind);
+  const selection = parseSelection(query, context);
   const encoder = createWatchEncoder(kind, representation, { query, clock: deps.clock });
   if (options.sendsInitialEvents) await waitForCacheRevision(deps, options.revision, exchange.signal);
 
