@@ -28,6 +28,7 @@ import { contestedCondition, progressingReason } from './cluster/git.ts';
 import { suspendedByRestoreCondition } from './cluster/restored-repository.ts';
 import { failingSettingConditions, settingsCondition } from './cluster/settings-applied.ts';
 import type { BackupSchedule } from './generated/backup-schedule.ts';
+import { confineError } from '../base/confine-error.ts';
 
 /** The five status colours. `busy` ends by itself; `warn` and `bad` need user action. */
 export type StatusTone = 'bad' | 'busy' | 'good' | 'idle' | 'warn';
@@ -56,8 +57,12 @@ const longWork = ['Importing', 'Moving', 'Preparing'];
 const settlingMs = 30_000;
 
 export const statusSummaryOf = memoize((object: KubernetesObject): StatusSummary => {
-  // oxlint-disable-next-line muster/no-system-time -- only clients call this, and the page has no Clock
-  const standing = withRepositoryState(object, summarizeStatus(object, Date.now()));
+  const standing = confineError<StatusSummary>(
+    object,
+    // oxlint-disable-next-line muster/no-system-time -- only clients call this, and the page has no Clock
+    () => withRepositoryState(object, summarizeStatus(object, Date.now())),
+    (reason) => ({ tone: 'bad', word: 'Unreadable', reason }),
+  );
   if (object.metadata.deletionTimestamp === undefined) return standing;
   const conditions = listConditions(object);
   const held = conditions.find(({ type, status }) => type === 'InUse' && status === 'True');

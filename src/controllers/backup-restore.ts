@@ -5,12 +5,11 @@ import type { BackupRestore } from '../api/generated/backup-restore.ts';
 import { backupRestores } from '../api/generated/resources.ts';
 import type { Condition } from '../api/meta.ts';
 import { restoreFinalizer } from '../api/names.ts';
-import { keyOf } from '../api/resource.ts';
 import { nowLowerBound } from '../base/clock.ts';
 import { addFinalizer, isDeleting, removeFinalizer } from '../reconcilers/finalizers.ts';
 import { settled, type Step } from '../reconcilers/step.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { periodicKeys } from '../runtime/key-stream.ts';
+import { listKeysWhere, periodicKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
 
@@ -61,7 +60,7 @@ export function createBackupRestoreController(
           }
         );
       },
-      alsoOn: [periodicKeys(() => informer.list().filter(isExpired).map(keyOf), expiryLookEveryMs, clock)],
+      alsoOn: [periodicKeys(() => listKeysWhere(informer, isExpired), expiryLookEveryMs, clock)],
     },
     tools,
   );

@@ -29,7 +29,7 @@ import { rollingRestartStep } from '../reconcilers/ceph/restarts.ts';
 import { inUseStep, inUseProtectionStep } from '../reconcilers/in-use.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
-import { periodicKeys, type KeyStream } from '../runtime/key-stream.ts';
+import { listKeysWhere, periodicKeys, type KeyStream } from '../runtime/key-stream.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
@@ -108,7 +108,7 @@ function viewCeph(informers: ControllerInformers, clock: Clock): CephDeps {
     getCluster: () => informers.cephClusters.get(cephName),
     listDisks: () => informers.cephDisks.list(),
     listMembers: () => informers.members.list(),
-    listPools: () => informers.storagePools.list().filter(usesManagedCeph).map(keyOf),
+    listPools: () => listKeysWhere(informers.storagePools, usesManagedCeph),
     isShuttingDown: () => findShutdown(informers.clusters.get(clusterName)) !== undefined,
     now: () => clock.now(),
   };

@@ -17,7 +17,7 @@ import { featureLevelStep, type FeatureLevelDeps } from '../reconcilers/cluster/
 import { membershipStatusStep, type MembershipDeps } from '../reconcilers/cluster/membership.ts';
 import { wireGuardPeersStep, type WireGuardPeersDeps } from '../reconcilers/network/encryption.ts';
 import { createChangePredicate } from '../runtime/what-changed.ts';
-import { notifiedKeys, periodicKeys } from '../runtime/key-stream.ts';
+import { listKeysWhere, notifiedKeys, periodicKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { isRelevantMemberChange } from './views/bookkeeping.ts';
 import { memberSilenceThresholdMs, type DatabaseControl } from './views/database-view.ts';
@@ -100,7 +100,7 @@ export function createClusterController(
         enqueueOnChange(members, clusters, tools.clock, { when: isOtherPeer }),
         enqueueOnChange(networks, clusters, tools.clock, { when: isOtherEndpoint }),
         notifiedKeys(authority, () => clusters.list().map(keyOf)),
-        periodicKeys(() => clusters.list().filter(isOutdated).map(keyOf), compareEveryMs, tools.clock),
+        periodicKeys(() => listKeysWhere(clusters, isOutdated), compareEveryMs, tools.clock),
         periodicKeys(() => clusters.list().map(keyOf), lookEveryMs, tools.clock),
       ],
     },

@@ -18,7 +18,7 @@ import { imageReplicasStep, type ReplicasDeps } from '../reconcilers/image/repli
 import { keepExpiredStep, type KeepExpiredDeps } from '../reconcilers/keep-expired-step.ts';
 import { inUseStep, inUseProtectionStep, type InUseDeps } from '../reconcilers/in-use.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
-import { periodicKeys, relatedKeys } from '../runtime/key-stream.ts';
+import { listKeysWhere, periodicKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listMembersPendingCleanup } from './views/list-members-pending-cleanup.ts';
 import {
@@ -123,7 +123,7 @@ export function createImageController(
         relatedKeys(snapshots, ({ after }) =>
           [findAwaitedBySnapshot(after)].filter((key) => key !== undefined),
         ),
-        periodicKeys(() => images.list().filter(isExpired).map(keyOf), expiryLookEveryMs, clock),
+        periodicKeys(() => listKeysWhere(images, isExpired), expiryLookEveryMs, clock),
         enqueueReferencedObjects(clusterView, resource, clock),
       ],
     },

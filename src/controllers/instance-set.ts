@@ -17,7 +17,7 @@ import { rolloutSnapshotLabel } from '../api/capture/build-capture.ts';
 import type { RolloutWrite } from '../reconcilers/instanceset/rollout-step.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
-import { relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
+import { listKeysWhere, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
 import { commitDraft } from './commit-draft.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { keyOfSet } from './views/indexes.ts';
@@ -87,10 +87,10 @@ export function createInstanceSetController(
         // Every set of the namespace, because a volume that a user or a restore has created lacks the label.
         relatedKeys(informers.storageVolumes, ({ before, after }) =>
           after === undefined
-            ? informers.instanceSets
-                .list()
-                .filter(({ metadata }) => metadata.namespace === before?.metadata.namespace)
-                .map(keyOf)
+            ? listKeysWhere(
+                informers.instanceSets,
+                ({ metadata }) => metadata.namespace === before?.metadata.namespace,
+              )
             : [],
         ),
         enqueueOnChange(informers.namespaces, informers.instanceSets, clock, {

@@ -32,7 +32,7 @@ import {
   type MemberFinalizerDeps,
   type RemovalDeps,
 } from '../reconcilers/member/removal.ts';
-import { periodicKeys, relatedKeys } from '../runtime/key-stream.ts';
+import { listKeysWhere, periodicKeys, relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { createRemovalActions } from './member-removal.ts';
 import type { DatabaseControl } from './views/database-view.ts';
@@ -134,8 +134,8 @@ export function createMemberController(
       summarize: summarizeMember,
       alsoOn: [
         periodicKeys(() => members.list().map(keyOf), settledLookEveryMs, clock),
-        periodicKeys(() => members.list().filter(isUnsettled).map(keyOf), lookEveryMs, clock),
-        periodicKeys(() => members.list().filter(isOutdated).map(keyOf), compareMs, clock),
+        periodicKeys(() => listKeysWhere(members, isUnsettled), lookEveryMs, clock),
+        periodicKeys(() => listKeysWhere(members, isOutdated), compareMs, clock),
         relatedKeys(instances, listAffectedMaintenanceMembers, { quietMs: 200, clock }),
         enqueueOnChange(clusters, members, clock, {
           when: ({ before, after }) => before?.status?.featureLevel !== after?.status?.featureLevel,

@@ -3,7 +3,7 @@ import type { Operation, OperationStatusRequester } from '../api/generated/opera
 import { operations as resource } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { clusterName, controllerComponent, operationFinalizer } from '../api/names.ts';
-import { keyOf, parseKey } from '../api/resource.ts';
+import { parseKey } from '../api/resource.ts';
 import { nowLowerBound } from '../base/clock.ts';
 import { advanceOperation, hasFinished } from '../operations/advance-operation.ts';
 import { findExpiryMs } from '../api/find-expiry.ts';
@@ -13,7 +13,7 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { commit } from '../runtime/commit.ts';
 import type { ClusterApiConnection } from '../runtime/create-cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
-import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
+import { listKeysWhere, mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../runtime/key-stream.ts';
 import type { WorkResult } from '../runtime/work-queue.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { createKeyedController } from './keyed-controller.ts';
@@ -39,7 +39,7 @@ export function createOperationController(informers: ControllerInformers, tools:
         !hasFinished(one) &&
         one.metadata.namespace === namespace &&
         [one.spec.of.name, one.spec.to?.name, nameSnapshotFor(one)].includes(name);
-      return operations.list().filter(isConcerned).map(keyOf);
+      return listKeysWhere(operations, isConcerned);
     });
   const { images, instances, snapshots, storageVolumes } = informers;
   const keys = mergeKeys(

@@ -20,11 +20,12 @@ import {
 } from '../reconcilers/snapshot/due.ts';
 import type { ClusterWriter } from '../runtime/cluster-api.ts';
 import type { Informer } from '../runtime/informer.ts';
-import { periodicKeys } from '../runtime/key-stream.ts';
+import { listKeysWhere, periodicKeys } from '../runtime/key-stream.ts';
 import { commitDraft } from './commit-draft.ts';
 import type { Controller, ControllerTools } from './controller.ts';
 import { createKeyedController } from './keyed-controller.ts';
 import type { ClusterView } from './views/cluster-view.ts';
+import { mapConfined } from '../base/confine-error.ts';
 
 // Less than a minute, so that no scheduled minute is missed.
 const lookEveryMs = 30_000;
@@ -46,7 +47,7 @@ export function withProfileSchedules({
     // Expanding thousands of instances twice a minute would be most of an idle leader's work.
     list: () =>
       profiles.list().some(({ spec }) => spec.snapshots !== undefined)
-        ? instances.list().map(expand)
+        ? mapConfined(instances.list(), expand)
         : instances.list(),
   };
 }
@@ -62,7 +63,7 @@ export function createSnapshotScheduleController(
   const { clock, events } = tools;
   /** The due time of the last snapshot, by key, so that one that a user has deleted is not taken again. */
   const taken = new Map<string, number>();
-  const keys = periodicKeys(() => sources.list().filter(isConcerned).map(keyOf), lookEveryMs, clock);
+  const keys = periodicKeys(() => listKeysWhere(sources, isConcerned), lookEveryMs, clock);
 
   async function takeDueSnapshot(
     source: ScheduledSnapshotSource,

@@ -7,6 +7,7 @@ import type { Call } from './call.ts';
 import { pathOf, widenToAllProjects } from './collection.ts';
 import { stringifyWithLxdNames, LxdError } from './reply.ts';
 import { acceptWebSocket } from './upgrade.ts';
+import { confineError } from '../base/confine-error.ts';
 
 type Send = (type: string, project: string, metadata: object) => void;
 
@@ -63,7 +64,7 @@ async function followInstances(
       for await (const event of clusterApi.watch(instances, { ...scope, resourceVersion }, signal)) {
         if (event.type === 'BOOKMARK') continue;
         const { name, namespace: project = '' } = event.object.metadata;
-        for (const action of read(event.type, event.object))
+        for (const action of confineError(event.object, () => read(event.type, event.object)) ?? [])
           send('lifecycle', project, { action, source: pathOf(['instances', name], project) });
       }
     } catch (error) {

@@ -9,6 +9,7 @@ import type { Logger } from '../base/logger.ts';
 import { backoffMs, isAborted, pause, type Random } from './backoff.ts';
 import type { ClusterApi, ListOptions, WatchEvent } from './cluster-api.ts';
 import type { Informer, InformerChange } from './informer.ts';
+import { confineError } from '../base/confine-error.ts';
 
 export interface InformerOptions {
   readonly clusterApi: Pick<ClusterApi, 'list' | 'watch'>;
@@ -185,7 +186,8 @@ class Reflector<T extends KubernetesObject> implements Informer<T> {
 
   #report(change: InformerChange<T>): void {
     this.#listed = undefined;
-    for (const changed of this.#subscribers) changed(change);
+    const subject = `${this.#resource.kind} ${change.key}`;
+    for (const changed of this.#subscribers) confineError(subject, () => changed(change));
   }
 }
 

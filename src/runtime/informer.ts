@@ -9,7 +9,7 @@ export interface Informer<T extends KubernetesObject> {
   /** Takes `namespace/name` or `name`. The result must not be modified. */
   get(key: string): T | undefined;
   list(): readonly T[];
-  /** Calls back with the old and the new object; one of them is absent on create and delete. */
+  /** Calls back with the old and the new object; one of them is absent on create and delete. An error affects only that call. */
   subscribe(changed: (change: InformerChange<T>) => void): () => void;
 }
 

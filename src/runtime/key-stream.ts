@@ -19,6 +19,7 @@ import { repeat } from '../base/repeat.ts';
 import type { ChangeSource } from './create-change-waiter.ts';
 import type { Informer, InformerChange } from './informer.ts';
 import type { WorkQueue } from './work-queue.ts';
+import { confineError } from '../base/confine-error.ts';
 
 /** A source of work-queue keys. Changes are reduced to keys here, so consumers never see events. */
 export class KeyStream {
@@ -30,7 +31,10 @@ export class KeyStream {
 
   /** Splits the stream into the keys that pass the test, and the others. */
   split(test: (key: string) => boolean): readonly [KeyStream, KeyStream] {
-    const [passed, others] = partition(this.keys.pipe(share()), test);
+    const [passed, others] = partition(
+      this.keys.pipe(share()),
+      (key) => confineError(key, () => test(key)) ?? false,
+    );
     return [new KeyStream(passed), new KeyStream(others)];
   }
 
@@ -55,7 +59,7 @@ export function ownKeys<T extends KubernetesObject>(
   return new KeyStream(
     new Observable<string>((observer) => {
       const unsubscribe = informer.subscribe((change) => {
-        if (matters(change)) observer.next(change.key);
+        if (confineError(change.key, () => matters(change)) ?? true) observer.next(change.key);
       });
       for (const object of informer.list()) observer.next(keyOf(object));
       return unsubscribe;
@@ -78,7 +82,7 @@ export function relatedKeys<T extends KubernetesObject>(
     }),
   );
   const keys = changes.pipe(
-    map((change) => [...toKeys(change)]),
+    map((change) => collectKeys(change.key, () => toKeys(change))),
     // Drop empty lists early: most changes yield no keys, and `mergeAll` subscribes to each list.
     filter((found) => found.length > 0),
     mergeAll(),
@@ -93,8 +97,12 @@ export function debouncedKeys<T extends KubernetesObject>(
   toKeys: () => Iterable<string>,
   { quietMs, clock }: { readonly quietMs: number; readonly clock: Clock },
 ): KeyStream {
-  const marks = relatedKeys(informer, (change) => (matters(change) ? [''] : []), { quietMs, clock });
-  return new KeyStream(marks.keys.pipe(mergeMap(() => from([...toKeys()]))));
+  const marks = relatedKeys(
+    informer,
+    (change) => ((confineError(change.key, () => matters(change)) ?? true) ? [''] : []),
+    { quietMs, clock },
+  );
+  return new KeyStream(marks.keys.pipe(mergeMap(() => from(collectKeys('debounced keys', toKeys)))));
 }
 
 /** Emits the keys periodically, for state that changes without an event. */
@@ -107,7 +115,7 @@ export function periodicKeys(
   return new KeyStream(
     new Observable<string>((observer) =>
       repeat(clock, nextMs, () => {
-        for (const key of toKeys()) observer.next(key);
+        for (const key of collectKeys('periodic keys', toKeys)) observer.next(key);
       }),
     ),
   );
@@ -118,7 +126,7 @@ export function notifiedKeys(source: ChangeSource, toKeys: () => Iterable<string
   return new KeyStream(
     new Observable<string>((observer) =>
       source.subscribe(() => {
-        for (const key of toKeys()) observer.next(key);
+        for (const key of collectKeys('notified keys', toKeys)) observer.next(key);
       }),
     ),
   );
@@ -131,6 +139,30 @@ export function initialKeys(keys: Promise<readonly string[]>): KeyStream {
 
 export function mergeKeys(...streams: readonly KeyStream[]): KeyStream {
   return new KeyStream(merge(...streams.map(({ keys }) => keys)));
+}
+
+/**
+ * The keys of the objects that pass the test. One for which the test throws is included, so that its own reconcile meets the
+ * error and the others are still woken.
+ */
+export function listKeysWhere<T extends KubernetesObject>(
+  objects: Pick<Informer<T>, 'list'>,
+  test: (object: T) => boolean | undefined,
+): readonly string[] {
+  return objects.list().flatMap((object) =>
+    confineError(
+      object,
+      () => test(object),
+      () => true,
+    ) === true
+      ? keyOf(object)
+      : [],
+  );
+}
+
+/** An error in a stream would end it, and with it the process. */
+function collectKeys(subject: string, toKeys: () => Iterable<string>): readonly string[] {
+  return confineError(subject, () => [...toKeys()]) ?? [];
 }
 
 function inWindows(

@@ -27,6 +27,7 @@ import { listColumns } from './columns.tsx';
 import { ObjectTable } from './object-table.tsx';
 import { Overview } from './overview.tsx';
 import type { Column, View } from './view.ts';
+import { confineField } from '../model/confine-field.ts';
 
 type Columns = readonly Column<KubernetesObject>[];
 
@@ -58,7 +59,7 @@ export function ObjectList({ view, tabs }: { readonly view: View; readonly tabs:
   const chosen = readQuery('columns');
   const openKey = readQuery('open');
   const sort = readQuery('sort') || (view.sort ?? '');
-  const all = useMemo(() => listColumns(view), [view, namespace.value]);
+  const all = useMemo(() => listColumns(view).map(confineField), [view, namespace.value]);
   const columns = useMemo(() => chooseColumns(all, chosen), [all, chosen]);
   const besidePanel = useMemo(
     () => columns.filter(({ key }, index) => index < 2 || key === 'namespace'),

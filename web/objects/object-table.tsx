@@ -166,6 +166,14 @@ interface RowProps extends Pick<TableProps, 'columns' | 'selection' | 'view'> {
 /** A class component, because only that can skip a render when the list scrolls around it. */
 class ObjectRow extends Component<RowProps> {
   #isWhole = false;
+  /** The version of the object that could not be rendered. */
+  #failed: KubernetesObject | undefined;
+
+  override componentDidCatch(error: unknown): void {
+    reportError(error);
+    this.#failed = this.props.object;
+    this.forceUpdate();
+  }
 
   override shouldComponentUpdate(next: RowProps): boolean {
     const hasChanged = (['object', 'index', 'isOpen', 'columns'] as const).some(
@@ -175,6 +183,13 @@ class ObjectRow extends Component<RowProps> {
   }
 
   override render() {
+    const { columns, index, object } = this.props;
+    if (this.#failed === object)
+      return (
+        <tr class="group" aria-rowindex={index + 2}>
+          <th colSpan={columns.length + 2} scope="row">{keyOf(object)} cannot be shown</th>
+        </tr>
+      );
     this.#isWhole ||= !this.props.isHurried;
     return <RowCells {...this.props} isHurried={!this.#isWhole} />;
   }

@@ -9,6 +9,7 @@ import { namespaceAclLimits } from './allowance.ts';
 import { dropAllTier, compileTier, listRules, type CompileTierDeps } from './compile-tier.ts';
 import type { NicGroup, CompiledPolicy, Direction, PolicyNic, Tier } from './compiled-policy.ts';
 import { nameFromContentHash, PeerAddressSets, type Peer, type PeerSources } from './peer-sets.ts';
+import { confineError } from '../../base/confine-error.ts';
 
 export interface PolicySources extends PeerSources {
   /** The Network's `spec.acls`. */
@@ -58,7 +59,7 @@ export function compilePolicy(sources: PolicySources, guarded = sources.nics): C
     const tiers = [ofNetwork, own].filter((tier) => tier.acls.length + tier.missing.length > 0);
     if (tiers.length === 0) continue;
     const name = nameFromContentHash([namespace, own.acls.map(keyOf), own.missing]);
-    const group = groups.get(name) ?? { name, nics: [], ...compileGroup(tiers, namespace, peers) };
+    const group = groups.get(name) ?? { name, nics: [], ...compileOrClose(tiers, namespace, peers) };
     groups.set(name, group);
     group.nics.push(id);
   }
@@ -133,6 +134,25 @@ function findGuards(
 
 function selectsLabels({ spec }: NetworkACL, labels: PolicyNic['labels']): boolean {
   return spec.instanceSelector !== undefined && matchesSelector(spec.instanceSelector, labels);
+}
+
+/** Fails closed, and only for the NICs that have these ACLs. */
+function compileOrClose(
+  tiers: readonly Guards[],
+  namespace: string,
+  peers: PeerAddressSets,
+): ReturnType<typeof compileGroup> {
+  const subject = `the ACLs of a NIC in namespace ${namespace}`;
+  const closed = [dropAllTier('invalid rules')];
+  return confineError(
+    subject,
+    () => compileGroup(tiers, namespace, peers),
+    (problem) => ({
+      ingress: closed,
+      egress: closed,
+      problems: [`${subject} cannot be compiled, so it drops all traffic: ${problem}`],
+    }),
+  );
 }
 
 function compileGroup(tiers: readonly Guards[], namespace: string, peers: PeerAddressSets) {

@@ -47,18 +47,20 @@ export function listRules({ spec }: NetworkACL, direction: Direction): readonly 
     : (spec.egress?.rules ?? []).map((rule) => ({ ...rule, peers: rule.to }));
 }
 
-/** Fails closed: a missing address set matches no peer in an Allow rule, and every peer in a Drop or Reject rule. */
+/** Fails closed: a missing address set or an invalid block matches no peer in an Allow rule, and every peer in a Drop or Reject rule. */
 function compileRule(acl: NetworkACL, rule: Rule, origin: string, tools: CompileTierDeps): CompiledRule[] {
   const { action, localAddresses, log, ports, peers = [] } = rule;
   if (rule.disabled === true) return [];
   const namespaces = { ofAcl: acl.metadata.namespace ?? defaultNamespace, ofNic: tools.namespace };
   const names = peers.map((peer) => tools.peers.add(peer, namespaces));
   const missing = peers.filter((_, index) => names[index] === undefined);
-  for (const { addressSet = '' } of missing) {
+  for (const { addressSet } of missing) {
     const meaning = action === 'Allow' ? 'allows nothing' : 'blocks all peers';
-    tools.problems.push(
-      `NetworkAddressSet ${namespaces.ofAcl}/${addressSet} is missing or not ready, so rule ${origin} ${meaning}`,
-    );
+    const cause =
+      addressSet === undefined
+        ? 'an ipBlock has an invalid subnet'
+        : `NetworkAddressSet ${namespaces.ofAcl}/${addressSet} is missing or not ready`;
+    tools.problems.push(`${cause}, so rule ${origin} ${meaning}`);
   }
   const found = [...new Set(names.filter((name) => name !== undefined))];
   const isAnybody = peers.length === 0 || (missing.length > 0 && action !== 'Allow');

@@ -8,6 +8,7 @@ import { entriesMatchInstance } from '../instance/host-access.ts';
 import { matchesSelector } from '../label-selector.ts';
 import { keyOf } from '../resource.ts';
 import type { PolicyNic } from './compiled-policy.ts';
+import { mapConfined } from '../../base/confine-error.ts';
 
 /** A forward, in the form that every backend implements. One whose ports have different targets becomes several. */
 export interface CompiledForward {
@@ -47,9 +48,12 @@ export function compileForwards(
   nics: readonly PolicyNic[],
 ): readonly CompiledForward[] {
   const nicsIn = Map.groupBy(nics, ({ namespace }) => namespace);
-  return forwards
-    .filter((forward) => isForwardActive(forward, network))
-    .flatMap((forward) => compileParts(forward, nicsIn.get(forward.metadata.namespace ?? '')))
+  return mapConfined(forwards, (forward) =>
+    isForwardActive(forward, network)
+      ? compileParts(forward, nicsIn.get(forward.metadata.namespace ?? ''))
+      : [],
+  )
+    .flat()
     .toSorted((one, other) => compareText(one.key, other.key));
 }
 

@@ -35,7 +35,7 @@ export class PeerAddressSets {
   }
 
   /**
-   * Returns the name of the peer's set, or undefined if its address set is unusable or the namespace has exceeded its
+   * Returns the name of the peer's set, or undefined if its block or address set is unusable or the namespace has exceeded its
    * limits.
    */
   add(peer: Peer, namespaces: { readonly ofAcl: string; readonly ofNic: string }): string | undefined {
@@ -78,7 +78,10 @@ export class PeerAddressSets {
       this.allowance.spend(payer, 'addresses', addresses.length);
       return addresses;
     };
-    if (ipBlock !== undefined) return paid(subnetsOfBlock(ipBlock));
+    if (ipBlock !== undefined) {
+      const subnets = subnetsOfBlock(ipBlock);
+      return subnets && paid(subnets);
+    }
     if (peer.ipRange !== undefined) return paid(subnetsOfSpan(peer.ipRange) ?? []);
     if (peer.external !== undefined) return paid(this.#listExternal());
     if (addressSet !== undefined) {
@@ -102,9 +105,12 @@ export class PeerAddressSets {
   }
 }
 
-/** Memoized, because each exception can split a block into a hundred subnets. */
-const subnetsOfBlock = memoize(({ cidr, except }: NonNullable<Peer['ipBlock']>) =>
-  mergeSubnets([cidr], except),
+/**
+ * Returns undefined if a subnet is invalid, such as a stored one with a zone. Memoized, because each exception can split a
+ * block into a hundred subnets.
+ */
+const subnetsOfBlock = memoize(({ cidr, except = [] }: NonNullable<Peer['ipBlock']>) =>
+  [cidr, ...except].every((one) => parseRange(one) !== undefined) ? mergeSubnets([cidr], except) : undefined,
 );
 
 /**

@@ -7,6 +7,7 @@ import { metadataOf } from '../registry/metadata-of.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import type { ControllerContext } from './controller-context.ts';
 import { deleteEntries } from './update-stored-object.ts';
+import { confineError } from '../../base/confine-error.ts';
 
 interface EventLimits {
   readonly keptMs: number;
@@ -63,10 +64,10 @@ export function createEventExpiry(
       crowds.clear();
       oldestMs = Number.POSITIVE_INFINITY;
       for (const entry of entries.toSorted((one, other) => one.revision - other.revision))
-        put(entry.key, entry);
+        confineError(entry.key, () => put(entry.key, entry));
     },
     change(changes) {
-      for (const { key, entry } of changes) put(key, entry);
+      for (const { key, entry } of changes) confineError(key, () => put(key, entry));
     },
   });
 

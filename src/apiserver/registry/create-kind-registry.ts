@@ -10,7 +10,7 @@ import type { Definition } from '../schema/definition/definition-spec.ts';
 import { encodeJson } from '../schema/encode-json.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import { compileKindSchema } from '../schema/kind-schema.ts';
-import type { KindName, ServedKind } from '../schema/served-kind.ts';
+import type { KindName, ServedKind, View } from '../schema/served-kind.ts';
 import { createTableBuilder } from '../table/table.ts';
 import { compareVersions } from './compare-versions.ts';
 import { asDefinition, isEstablished, kindsOfDefinition, storedApiVersion } from './definition-kinds.ts';
@@ -19,6 +19,8 @@ import type { KindRegistry } from './kind-registry.ts';
 import { createObjectCodec } from './object-codec.ts';
 import type { ResourceKind } from './resource-kind.ts';
 import { definitionPrefix, storagePrefix } from './storage-key.ts';
+import { confineError } from '../../base/confine-error.ts';
+import { metadataOf } from './metadata-of.ts';
 
 /** Creates a registry of the built-in kinds that also follows the CustomResourceDefinitions in the store. */
 export function createKindRegistry(store: StoreReader, logger: Logger): KindRegistry {
@@ -105,7 +107,7 @@ function buildResourceKind(served: ServedKind, storedApiVersion: string): Resour
   const schema = compileKindSchema(served);
   const source = sourceOf(served);
   const { storedAs, view } = served;
-  const form = view === undefined ? storedAs : { fromStored: view.show };
+  const form = view === undefined ? storedAs : { fromStored: (stored: JsonObject) => showView(view, stored) };
   return {
     served,
     schema,
@@ -119,6 +121,17 @@ function buildResourceKind(served: ServedKind, storedApiVersion: string): Resour
     }),
     tabulator: createTableBuilder(served),
   };
+}
+
+/** An object whose view cannot be built is shown without its settings, because clients take a missing one for deleted. */
+function showView({ show }: View, stored: JsonObject): JsonObject {
+  const { apiVersion, kind } = stored;
+  const metadata = metadataOf(stored);
+  return confineError(
+    { metadata },
+    () => show(stored),
+    () => show({ apiVersion, kind, metadata, spec: {} }),
+  );
 }
 
 /** Returns the kind under which the objects are stored. */

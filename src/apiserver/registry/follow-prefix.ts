@@ -1,5 +1,6 @@
 import { type ConsensusError } from '../../consensus/consensus-error.ts';
 import type { Change, StoreReader, StoredEntry, WatchHandle } from '../../consensus/store/store.ts';
+import { confineError } from '../../base/confine-error.ts';
 
 export interface PrefixFollower {
   /** The complete state: at the start, and again after this member missed changes. */
@@ -18,7 +19,8 @@ export function followPrefix(store: StoreReader, prefix: string, follower: Prefi
       prefix,
       revision,
       (_revision, changes) => {
-        if (changes.length > 0) follower.change(changes);
+        // The store ends a watch that throws, and the cache would then be stale for all objects.
+        if (changes.length > 0) confineError(prefix, () => follower.change(changes));
       },
       restart,
     );
@@ -46,10 +48,11 @@ export function followEntries(
   return followPrefix(store, prefix, {
     reset(entries) {
       cache.clear();
-      for (const entry of entries) cache.put(entry.key, entry);
+      for (const entry of entries) confineError(entry.key, () => cache.put(entry.key, entry));
     },
     change(changes) {
-      for (const { key, entry, previous } of changes) cache.put(key, entry, previous);
+      for (const { key, entry, previous } of changes)
+        confineError(key, () => cache.put(key, entry, previous));
     },
   });
 }

@@ -4,6 +4,8 @@ import type { ServedKind } from '../schema/served-kind.ts';
 import type { ColumnDefinition } from './column.ts';
 import { columnsOf } from './columns-of.ts';
 import { toPartialObjectMetadata, toMetadataWithoutManagedFields } from './partial-object-metadata.ts';
+import { confineError } from '../../base/confine-error.ts';
+import { metadataOf } from '../registry/metadata-of.ts';
 
 export type IncludeObject = 'Metadata' | 'None' | 'Object';
 
@@ -32,7 +34,13 @@ export function createTableBuilder(kind: ServedKind): TableBuilder {
   const columns = columnsOf(kind);
   const columnDefinitions = columns.map(({ definition }) => definition);
   const cells = (object: JsonObject, now: number): readonly unknown[] =>
-    columns.map(({ cell }) => cell(object, now));
+    columns.map(({ cell }) =>
+      confineError(
+        { kind: kind.kind, metadata: metadataOf(object) },
+        () => cell(object, now),
+        () => null,
+      ),
+    );
   const buildRow = (object: JsonObject, request: TableRequest): JsonObject => ({
     cells: cells(object, request.now),
     object: includedObject(object, request),

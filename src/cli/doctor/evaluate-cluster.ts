@@ -50,6 +50,7 @@ import {
   evaluateFeatureLevelHold,
 } from './evaluate-maintenance.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
+import { confineError } from '../../base/confine-error.ts';
 
 export interface ClusterFacts {
   readonly sets?: readonly InstanceSet[];
@@ -97,19 +98,33 @@ export function evaluateCluster(reading: ClusterFacts): readonly Finding[] {
     ...evaluateZfs(reading.pools ?? [], hosts),
     ...evaluateEncryption(reading.members, reading.pools ?? []),
     ...evaluateNetworks(reading.networks ?? []),
-    ...(reading.replicators ?? []).flatMap(evaluateReplicator),
+    ...evaluateEach(reading.replicators ?? [], evaluateReplicator),
     ...(reading.backups === undefined
       ? []
       : evaluateBackups(reading.backups.schedules, reading.backups.nowMs)),
-    ...[...reading.instances, ...(reading.sets ?? [])].flatMap(evaluateSurvivable),
+    ...evaluateEach([...reading.instances, ...(reading.sets ?? [])], evaluateSurvivable),
     ...evaluatePlacementGroups(reading.placementGroups ?? []),
     ...evaluateTrash(reading.cluster),
     ...evaluateFeatureLevelHold(reading.cluster, reading.members),
     ...evaluateUpgrade(reading.cluster, reading.members),
-    ...reading.others.flatMap(evaluateHealth),
-    ...reading.others.flatMap(evaluateOverruled),
+    ...evaluateEach(reading.others, evaluateHealth),
+    ...evaluateEach(reading.others, evaluateOverruled),
   ];
   return [...findings, ...evaluateObjects(reading, findings)];
+}
+
+/** An object that cannot be checked is a finding of its own. */
+function evaluateEach<T extends ObjectWithConditions>(
+  objects: readonly T[],
+  evaluate: (object: T) => readonly Finding[],
+): readonly Finding[] {
+  return objects.flatMap((object) =>
+    confineError(
+      object,
+      () => evaluate(object),
+      (problem) => [warnOf(object, `it cannot be checked: ${problem}`)],
+    ),
+  );
 }
 
 /** Ignores the objects' status, which predates the loss of quorum and may look healthy. */
@@ -280,30 +295,31 @@ function evaluateObjects(
       { subject: 'objects', state: 'unknown', message: 'not checked: the member has no certificate yet' },
     ];
   const keys = new Set([...instances, ...sets].map(keyOf));
-  const blockers = new Map<ObjectWithConditions, StartBlocker | undefined>(
-    instances.map((one) => {
-      const hasDependency = (name: string): boolean => keys.has(keyInNamespaceOf(one, name));
+  const findBlocker = (one: Instance): StartBlocker | undefined =>
+    findStartBlocker(one, {
       // That protection is intended.
-      return [
-        one,
-        findStartBlocker(one, {
-          isProtectedFromStart: false,
-          problem: readReportedProblem(one),
-          hasDependency,
-        }),
-      ];
-    }),
-  );
-  const notReady = [...objects, ...sets].flatMap((object) => {
+      isProtectedFromStart: false,
+      problem: readReportedProblem(one),
+      hasDependency: (name) => keys.has(keyInNamespaceOf(one, name)),
+    });
+  const describeProblem = (object: ObjectWithConditions): string | undefined => {
     const ready = findCondition(object.status, 'Ready');
     const trouble = findCondition(object.status, degradedCondition)?.message ?? [];
     if (ready?.status !== 'True' && object.kind !== 'InstanceSet')
-      return { object, message: [ready?.message ?? 'it has no status', trouble].flat().join('; ') };
-    const blocker = blockers.get(object);
-    if (blocker !== undefined) return { object, message: `its next start would fail: ${blocker.message}` };
+      return [ready?.message ?? 'it has no status', trouble].flat().join('; ');
+    const blocker = object.kind === 'Instance' ? findBlocker(object as Instance) : undefined; // its kind was checked
+    if (blocker !== undefined) return `its next start would fail: ${blocker.message}`;
     const isNew =
       isProblem(object, systemClock.now()) && !named.has(`${object.kind} ${keyOf(object)}`.toLowerCase());
-    return isNew ? { object, message: statusSummaryOf(object).reason ?? '' } : [];
+    return isNew ? (statusSummaryOf(object).reason ?? '') : undefined;
+  };
+  const notReady = [...objects, ...sets].flatMap((object) => {
+    const message = confineError(
+      object,
+      () => describeProblem(object),
+      (problem) => `it cannot be checked: ${problem}`,
+    );
+    return message === undefined ? [] : { object, message };
   });
   if (notReady.length === 0) return [good('objects', `all ${objects.length} are in their desired state`)];
   const findings = notReady.slice(0, namedAtMost).map(({ object, message }) => warnOf(object, message));

@@ -12,6 +12,7 @@ import type { OutputFlags } from '../program/flags.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { requireExisting } from './shared/require-existing.ts';
 import { namespaces } from '../../api/builtin.ts';
+import { confineError } from '../../base/confine-error.ts';
 
 interface ListFlags extends OutputFlags {
   readonly allNamespaces?: boolean;
@@ -58,8 +59,12 @@ async function printInstances(
     signal,
   );
   const shared = filters.length === 0 ? [] : (await clusterApi.list(profiles, scope, signal)).items;
-  const chosen = choose(items, names).filter((one) =>
-    filters.every((holds) => holds({ ...one, spec: expandSpec(one, shared) ?? one.spec })),
+  const chosen = choose(items, names).filter(
+    (one) =>
+      // Scripts delete what a filter selects, so an instance that cannot be read does not match.
+      confineError(one, () =>
+        filters.every((holds) => holds({ ...one, spec: expandSpec(one, shared) ?? one.spec })),
+      ) === true,
   );
   if (items.length === 0 && !isEverywhere)
     await requireExisting({ clusterApi, signal }, '', [['namespace', namespaces, [namespace]]]);

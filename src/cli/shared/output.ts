@@ -3,6 +3,7 @@ import { withoutManagedFields } from '../../api/without-managed-fields.ts';
 import { formatYaml } from './yaml.ts';
 import { formatTable } from '../../base/format-table.ts';
 import { sanitizeLine, sanitizeLines } from '../../base/sanitize-line.ts';
+import { confineError } from '../../base/confine-error.ts';
 
 export type OutputForm = 'csv' | 'json' | 'name' | 'table' | 'wide' | 'yaml';
 
@@ -36,7 +37,15 @@ export function formatObjects<T extends KubernetesObject>(
   form: OutputForm,
 ): string {
   const rowsOf = (shown: readonly Column<T>[]) =>
-    objects.map((object) => shown.map(({ cell }) => cell(object) ?? ''));
+    objects.map((object) =>
+      shown.map(({ cell }) =>
+        confineError(
+          object,
+          () => cell(object) ?? '',
+          () => '<error>',
+        ),
+      ),
+    );
   switch (form) {
     case 'json':
     case 'yaml':

@@ -3,16 +3,17 @@ import { findCondition } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { profiles as profileResource } from '../../api/generated/resources.ts';
-import type { KubernetesObject } from '../../api/meta.ts';
 import { reservationOfInstance, reservationOfVolume } from '../../api/placement/reservations.ts';
 import { keyOf } from '../../api/resource.ts';
 import { affinityTraitsOf } from '../../reconcilers/placement/cohorts.ts';
 import { ReservationLedger } from '../../reconcilers/placement/ledger.ts';
-import type { Informer, InformerChange } from '../../runtime/informer.ts';
+import type { InformerChange } from '../../runtime/informer.ts';
 import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { References } from './references.ts';
 import { totalMemoryBytes } from '../../api/placement/allocatable.ts';
+import { followObjects } from '../../runtime/follow-objects.ts';
+import { confineError } from '../../base/confine-error.ts';
 
 /** Placements and moves that the cache does not show yet. Without them, a burst of instances would all choose the same member. */
 export interface AssumedPlacements {
@@ -49,32 +50,35 @@ export function createPlacementAccounting(
     else unplaced.delete(key);
     if (instance === undefined || (member ?? target) === undefined) ledger.book(key, undefined);
     else
-      ledger.book(key, {
-        ...reservationOfInstance(
-          instance,
-          references.expand(instance),
-          totalMemoryBytes(members.get(target ?? member ?? '')),
-        ),
-        traits: affinityTraitsOf(instance),
-        target,
-      });
+      confineError(instance, () =>
+        ledger.book(key, {
+          ...reservationOfInstance(
+            instance,
+            references.expand(instance),
+            totalMemoryBytes(members.get(target ?? member ?? '')),
+          ),
+          traits: affinityTraitsOf(instance),
+          target,
+        }),
+      );
   }
 
   const stops = [
-    follow(members, (change) => {
+    followObjects(members, (change) => {
       if (isRelevantMemberChange(change)) ledger.putMember(change.key, change.after);
       // Memory limits in percent depend on the member's total memory.
       if (totalMemoryBytes(change.before) !== totalMemoryBytes(change.after))
         for (const key of [...ledger.keysOn(change.key)]) book(key);
     }),
-    follow(instances, (change) => {
+    followObjects(instances, (change) => {
       if (isElsewhere(change)) assumed.delete(change.key);
       if (hasReservationChanged(change)) book(change.key);
       if (unplaced.has(change.key) && waitsForCapacity(change.after)) waiting.add(change.key);
       else waiting.delete(change.key);
     }),
-    follow(storageVolumes, ({ before, after }) => {
-      if (before !== undefined) ledger.reservations.count(reservationOfVolume(before), -1);
+    followObjects(storageVolumes, ({ before, after }) => {
+      if (before !== undefined)
+        confineError(before, () => ledger.reservations.count(reservationOfVolume(before), -1));
       if (after !== undefined) ledger.reservations.count(reservationOfVolume(after), 1);
     }),
     profiles.subscribe((change) => {
@@ -144,13 +148,4 @@ function isElsewhere({ before, after }: InformerChange<Instance>): boolean {
 
 function targetOf(instance: Instance | undefined): string | undefined {
   return instance?.status?.move?.to;
-}
-
-/** Calls back for each existing object as if it had just been created, and then for every change. */
-function follow<T extends KubernetesObject>(
-  informer: Informer<T>,
-  changed: (change: InformerChange<T>) => void,
-): () => void {
-  for (const after of informer.list()) changed({ key: keyOf(after), after });
-  return informer.subscribe(changed);
 }

@@ -3,7 +3,6 @@ import { clusterSettings, type ClusterSettings } from '../../api/defaults.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { clusterName } from '../../api/names.ts';
 import type { CompileExpression } from '../../api/placement/placement-program.ts';
-import { keyOf } from '../../api/resource.ts';
 import { isOnline } from '../../reconcilers/member/availability.ts';
 import {
   AllocationRegistry,
@@ -19,6 +18,7 @@ import type { DatabaseView } from './database-view.ts';
 import { createIndexes, type Indexes } from './indexes.ts';
 import { createPlacementFinder } from './place-finder.ts';
 import { createReferences, type References } from './references.ts';
+import { followObjects } from '../../runtime/follow-objects.ts';
 
 /** The cluster state that all controllers share. */
 export interface ClusterView extends Omit<PlacementAccounting, 'close'> {
@@ -75,12 +75,10 @@ function followClaims({ networks, networkPorts }: ControllerInformers) {
   const follow = <T extends KubernetesObject>(
     informer: Informer<T>,
     claimsOf: (object: T) => readonly AllocationClaim[],
-  ) => {
-    for (const object of informer.list()) claims.set(keyOf(object), claimsOf(object));
-    return informer.subscribe(({ key, after }) => {
+  ) =>
+    followObjects(informer, ({ key, after }) => {
       claims.set(key, after === undefined ? [] : claimsOf(after));
     });
-  };
   const ends = [follow(networks, claimsOfNetwork), follow(networkPorts, claimsOfPort)];
   return {
     claims,

@@ -9,6 +9,7 @@ import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import type { Informer } from '../../runtime/informer.ts';
 import type { ControllerInformers } from '../informers.ts';
+import { confineError } from '../../base/confine-error.ts';
 
 export type Indexes = ReturnType<typeof createIndexes>;
 
@@ -70,7 +71,7 @@ function createObjectIndex<T extends KubernetesObject>(
 ): ObjectIndex<T> {
   const groups = new Map<string, Map<string, T>>();
   const listGroups = (object: T): readonly string[] => {
-    const found = groupOf(object) ?? [];
+    const found = confineError(object, () => groupOf(object)) ?? [];
     return typeof found === 'string' ? [found] : found;
   };
   const add = (object: T): void => {

@@ -6,7 +6,7 @@ import { defaultNamespace } from '../../api/names.ts';
 import { listReferringKinds } from '../../api/references/find-references.ts';
 import { isBlocking, listHeld } from '../../api/references/list-held.ts';
 import { withInheritedReferences } from '../../api/references/with-inherited-references.ts';
-import { formatKey, keyOf, type Resource } from '../../api/resource.ts';
+import { keyInNamespaceOf, formatKey, keyOf, type Resource } from '../../api/resource.ts';
 import {
   defaultHwaddrsOf,
   reservationsOf,
@@ -17,6 +17,8 @@ import type { ControllerInformers } from '../informers.ts';
 import { createReferrers, referenceKeyOf } from './referrers.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { Informer } from '../../runtime/informer.ts';
+import { confineError } from '../../base/confine-error.ts';
+import { instanceProfiles } from '../../api/defaults.ts';
 
 /** Queries about references between objects, served from the caches. */
 export interface References {
@@ -61,6 +63,15 @@ export function createReferences(informers: ControllerInformers): References {
     ];
   };
 
+  /** What an instance that cannot be read names must still count as in use, or it could be deleted. */
+  const readDeclaredReferences = (instance: Instance): readonly string[] =>
+    [
+      instance,
+      ...instanceProfiles(instance.spec).flatMap(
+        (name) => profiles.get(keyInNamespaceOf(instance, name)) ?? [],
+      ),
+    ].flatMap(listHeldKeys);
+
   // Cached because seven controllers query both sides of each change, one after the other.
   let listed = new WeakMap<Instance, readonly string[]>();
   // Drop the cached references when a profile changes. Subscribes before the referrer indexes, which then query them again.
@@ -68,7 +79,13 @@ export function createReferences(informers: ControllerInformers): References {
     listed = new WeakMap();
   });
   const listReferences = (instance: Instance): readonly string[] => {
-    const references = listed.get(instance) ?? readReferences(instance);
+    const references =
+      listed.get(instance) ??
+      confineError(
+        instance,
+        () => readReferences(instance),
+        () => readDeclaredReferences(instance),
+      );
     listed.set(instance, references);
     return references;
   };

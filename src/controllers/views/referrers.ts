@@ -1,9 +1,10 @@
 import type { Instance } from '../../api/generated/instance.ts';
 import { profiles as profileResource } from '../../api/generated/resources.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
-import { keyOf, type Resource } from '../../api/resource.ts';
+import type { Resource } from '../../api/resource.ts';
 import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { ControllerInformers } from '../informers.ts';
+import { followObjects } from '../../runtime/follow-objects.ts';
 
 /** An incrementally maintained index of the instances that refer to something. */
 export interface Referrers {
@@ -20,7 +21,7 @@ export function referenceKeyOf<T extends KubernetesObject>(
   return namespace === undefined ? `${kind} ${name}` : `${kind} ${namespace}/${name}`;
 }
 
-/** `listReferences` includes the references of profiles, so a profile's change reindexes the instances that use it. */
+/** `listReferences` must not throw. It includes the references of profiles, so a profile's change reindexes the instances that use it. */
 export function createReferrers(
   { instances, profiles }: Pick<ControllerInformers, 'instances' | 'profiles'>,
   listReferences: (instance: Instance) => readonly string[],
@@ -40,9 +41,8 @@ export function createReferrers(
       referrers.set(reference, others.add(key));
     }
   };
-  for (const instance of instances.list()) put(keyOf(instance), instance);
   const stops = [
-    instances.subscribe((change) => {
+    followObjects(instances, (change) => {
       // A host's status reports do not change references.
       if (hasSpecChanged(change)) put(change.key, change.after);
     }),

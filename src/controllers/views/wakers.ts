@@ -2,16 +2,23 @@ import type { Instance } from '../../api/generated/instance.ts';
 import type { Member } from '../../api/generated/member.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { listHeld } from '../../api/references/list-held.ts';
-import { formatKey, keyOf, type Resource } from '../../api/resource.ts';
+import { formatKey, type Resource } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import { findUnschedulableReason } from '../../reconcilers/member/availability.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
-import { debouncedKeys, mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import {
+  listKeysWhere,
+  debouncedKeys,
+  mergeKeys,
+  relatedKeys,
+  type KeyStream,
+} from '../../runtime/key-stream.ts';
 import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { listUserCaches } from './references.ts';
+import { confineError } from '../../base/confine-error.ts';
 
 // The debounce delay: long enough to merge the changes of one `kubectl apply` or one lost member, and too short to be
 // noticed.
@@ -49,11 +56,8 @@ export function enqueueOnChange<S extends KubernetesObject, T extends Kubernetes
   { when = () => true, concerns = () => true }: ChangeFilter<S, T> = {},
 ): KeyStream {
   const toKeys = (change: InformerChange<S>): readonly string[] =>
-    when(change)
-      ? targets
-          .list()
-          .filter((target) => concerns(target, change))
-          .map(keyOf)
+    (confineError(change.key, () => when(change)) ?? true)
+      ? listKeysWhere(targets, (target) => concerns(target, change))
       : [];
   return relatedKeys(source, toKeys, { quietMs: debounceMs, clock });
 }
@@ -135,7 +139,7 @@ export function enqueueWhenUnblocked<S extends KubernetesObject, T extends Kuber
   clock: Clock,
   { when, waits }: UnblockingChange<S, T>,
 ): KeyStream {
-  return debouncedKeys(source, when, () => targets.list().filter(waits).map(keyOf), {
+  return debouncedKeys(source, when, () => listKeysWhere(targets, waits), {
     quietMs: debounceMs,
     clock,
   });

@@ -21,6 +21,7 @@ import { stopHelpers } from '../../hostagent/exec/spawn-helper.ts';
 import { migrateDataDir, requireSupportedVersion } from '../data-dir-version.ts';
 import { readFeatureLevels } from '../feature-levels.ts';
 import { waitForUnlock } from './wait-for-unlock.ts';
+import { logConfinedErrors } from '../log-confined-errors.ts';
 
 export interface RunFlags {
   readonly dataDir: string;
@@ -42,6 +43,7 @@ export async function runUntilSignal(flags: RunFlags): Promise<void> {
   const { name } = await requireConfig(dataDir);
   await using _lock = await lockDataDir(dataDir);
   const logger = createLogger({ level: flags.logLevel, name: 'musterd' });
+  logConfinedErrors(logger);
   if (flags.drivers !== 'isolated') await surviveLackOfMemory(logger);
   const stop = catchSignals(logger.child({ member: name }));
   await migrateDataDir(dataDir, logger.child({ member: name }));

@@ -5,7 +5,7 @@ import { readReplicaState } from '../../api/link/replica.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { formatKey, keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
-import { mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { listKeysWhere, mergeKeys, ownKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { AgentTools } from '../shared/agent-tools.ts';
 import type { AgentInformers } from '../shared/informers.ts';
@@ -32,13 +32,10 @@ export function buildRelatedKeyStreams(informers: AgentInformers, { clock, membe
       relatedKeys(snapshots, ({ after }) =>
         after?.status?.takenAt === undefined
           ? []
-          : instances
-              .list()
-              .filter(({ metadata, spec }) => {
-                const names = [spec.from?.name, spec.restore?.snapshot];
-                return metadata.namespace === after.metadata.namespace && names.includes(after.metadata.name);
-              })
-              .map(keyOf),
+          : listKeysWhere(instances, ({ metadata, spec }) => {
+              const names = [spec.from?.name, spec.restore?.snapshot];
+              return metadata.namespace === after.metadata.namespace && names.includes(after.metadata.name);
+            }),
       ),
       relatedKeys(ports, ({ before, after: port = before }) =>
         port?.spec.member === memberName ? [keyInNamespaceOf(port, port.spec.instance)] : [],
@@ -72,12 +69,7 @@ export function buildRelatedKeyStreams(informers: AgentInformers, { clock, membe
     networkKeys: mergeKeys(
       ownKeys(networks, concernsThis),
       relatedKeys(clusters, (change) =>
-        hasSpecChanged(change)
-          ? networks
-              .list()
-              .filter(({ spec }) => spec.raw !== undefined)
-              .map(keyOf)
-          : [],
+        hasSpecChanged(change) ? listKeysWhere(networks, ({ spec }) => spec.raw !== undefined) : [],
       ),
       relatedKeys(ports, (change) => listAffectedNetworks(change, memberName), { quietMs, clock }),
     ),

@@ -1,8 +1,7 @@
 import type { KubernetesObject } from '../../api/meta.ts';
-import { keyOf } from '../../api/resource.ts';
 import { isCephReady, usesManagedCeph } from '../../api/storage/ceph.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { listKeysWhere, mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { createChangePredicate } from '../../runtime/what-changed.ts';
 import { createCephAgent } from '../ceph/ceph-agent.ts';
 import { createCephAdminAgent } from '../ceph/admin-agent.ts';
@@ -39,6 +38,6 @@ export function createCephLoop(deps: HostAgentDeps, { cephClusters, cephDisks, m
 /** Emits the keys of the pools that may be waiting for Ceph, when it becomes ready. */
 export function requeuePoolsOnCephReady({ cephClusters, pools }: AgentInformers): KeyStream {
   return relatedKeys(cephClusters, ({ before, after }) =>
-    isCephReady(after) && !isCephReady(before) ? pools.list().filter(usesManagedCeph).map(keyOf) : [],
+    isCephReady(after) && !isCephReady(before) ? listKeysWhere(pools, usesManagedCeph) : [],
   );
 }

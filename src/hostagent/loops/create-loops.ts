@@ -2,12 +2,11 @@ import { hasFeature } from '../../api/cluster/features.ts';
 import { clusterName } from '../../api/names.ts';
 import { join } from 'node:path';
 import { hasTunnels } from '../../api/network/network.ts';
-import { keyOf } from '../../api/resource.ts';
 import { cephName, isCephReady } from '../../api/storage/ceph.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
 import { configFileOf } from '../storage/ceph/format-config.ts';
-import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
+import { listKeysWhere, mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { watchNicNetworks, watchInstanceReferences } from './watch-instance-references.ts';
 import type { AgentInformers } from '../shared/informers.ts';
 import { buildRelatedKeyStreams } from './build-related-key-streams.ts';
@@ -155,7 +154,7 @@ export function createLoops(
   const memberQueue: WorkQueue = queueOf(deps, 'members', 1, reconcileMember);
 
   const bgp = createBgpLoop(deps, informers, (name) => ofNetworks.queue.add(name));
-  const listTunnelled = (): readonly string[] => informers.networks.list().filter(hasTunnels).map(keyOf);
+  const listTunnelled = (): readonly string[] => listKeysWhere(informers.networks, hasTunnels);
   const wireGuard = createWireGuardLoop(deps, informers, () => {
     for (const name of listTunnelled()) ofNetworks.queue.add(name);
   });

@@ -5,8 +5,7 @@ import { clusterSettings } from '../../api/defaults.ts';
 import { clusterName } from '../../api/names.ts';
 import { decodeSecretText } from '../../api/formats/secret-text.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
-import { keyOf } from '../../api/resource.ts';
-import { mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
+import { listKeysWhere, mergeKeys, ownKeys, relatedKeys } from '../../runtime/key-stream.ts';
 import { createChangePredicate } from '../../runtime/what-changed.ts';
 import { createImageAgent } from '../image/image-agent.ts';
 import { createSourceOpener } from '../image/open-source.ts';
@@ -69,12 +68,7 @@ export function createImageLoop(
     (cluster: Cluster) => clusterSettings(cluster).imagesAutoUpdateHours,
   );
   const onInterval = relatedKeys(informers.clusters, (change) =>
-    hasOtherInterval(change)
-      ? informers.images
-          .list()
-          .filter(({ spec }) => spec.autoUpdate === true)
-          .map(keyOf)
-      : [],
+    hasOtherInterval(change) ? listKeysWhere(informers.images, ({ spec }) => spec.autoUpdate === true) : [],
   );
   return { queue, keys: mergeKeys(ownKeys(informers.images), onInterval) };
 }

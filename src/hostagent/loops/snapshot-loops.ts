@@ -1,11 +1,17 @@
 import { join } from 'node:path';
 import { allowsPrivileged } from '../../api/instance/host-access.ts';
 import { clusterName } from '../../api/names.ts';
-import { keyOf } from '../../api/resource.ts';
 import { findSource } from '../../api/storage/snapshot-source.ts';
 import { describeError } from '../../base/describe-error.ts';
 import type { Informer } from '../../runtime/informer.ts';
-import { initialKeys, ownKeys, type KeyStream, mergeKeys, relatedKeys } from '../../runtime/key-stream.ts';
+import {
+  listKeysWhere,
+  initialKeys,
+  ownKeys,
+  type KeyStream,
+  mergeKeys,
+  relatedKeys,
+} from '../../runtime/key-stream.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
 import type { AgentInformers } from '../shared/informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
@@ -70,10 +76,7 @@ export function createSnapshotLoops(
     relatedKeys(owners, ({ before, after }) =>
       before?.status?.swap?.phase === after?.status?.swap?.phase
         ? []
-        : snapshots
-            .list()
-            .filter((one) => findSource(one)?.uid === after?.metadata.uid)
-            .map(keyOf),
+        : listKeysWhere(snapshots, (one) => findSource(one)?.uid === after?.metadata.uid),
     );
   return {
     snapshots: {

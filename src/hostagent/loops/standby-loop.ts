@@ -1,5 +1,4 @@
-import { keyOf } from '../../api/resource.ts';
-import { ownKeys, mergeKeys, periodicKeys } from '../../runtime/key-stream.ts';
+import { listKeysWhere, ownKeys, mergeKeys, periodicKeys } from '../../runtime/key-stream.ts';
 import type { AgentInformers } from '../shared/informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import type { InstanceRecords } from '../storage/instance-records.ts';
@@ -42,11 +41,7 @@ export function createStandbyLoop(
     ({ before, after }) =>
       after?.spec.standby !== undefined && before?.status?.move?.phase !== after.status?.move?.phase,
   );
-  const listHeld = () =>
-    standbys
-      .list()
-      .filter(({ status }) => status?.standby?.copy !== undefined)
-      .map(keyOf);
+  const listHeld = () => listKeysWhere(standbys, ({ status }) => status?.standby?.copy !== undefined);
   const audits = periodicKeys(listHeld, auditEveryMs, deps.clock);
   return { queue, records, keys: mergeKeys(copies, departures, audits) };
 }

@@ -7,7 +7,14 @@ import { keyOf } from '../../api/resource.ts';
 import { nameDiskOf } from '../../api/storage/disk-names.ts';
 import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import { isStrayItem } from '../../api/storage/trash.ts';
-import { mergeKeys, ownKeys, periodicKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import {
+  listKeysWhere,
+  mergeKeys,
+  ownKeys,
+  periodicKeys,
+  relatedKeys,
+  type KeyStream,
+} from '../../runtime/key-stream.ts';
 import type { WorkQueue } from '../../runtime/work-queue.ts';
 import type { HostAgentDeps } from '../agents/host-agent-deps.ts';
 import type { AgentInformers } from '../shared/informers.ts';
@@ -76,10 +83,10 @@ export function createTrashLoops(
   // A pool without items or disks has nothing to drop or to promise, so the resync of its own loop is enough.
   const listWatched = (): readonly string[] => {
     const withDisks = listPoolsWithDisks(informers);
-    const cheap = pools
-      .list()
-      .filter((one) => poolHas(one, 'cheapUsage') && findPart(keyOf(one))?.state === 'Created')
-      .map(keyOf);
+    const cheap = listKeysWhere(
+      pools,
+      (one) => poolHas(one, 'cheapUsage') && findPart(keyOf(one))?.state === 'Created',
+    );
     return [
       ...listOwn().map(({ spec }) => spec.pool),
       ...cheap.filter((pool) => withDisks.has(pool) || findPart(pool)?.shortOfSpace === true),

@@ -6,7 +6,7 @@ import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { isVolumeLeavingMember } from '../../api/placement/move.ts';
 import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
-import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { listKeysWhere, mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { oldAndNewObjects, affectsDependents, hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { AgentTools } from '../shared/agent-tools.ts';
 import type { AgentInformers } from '../shared/informers.ts';
@@ -32,11 +32,10 @@ export function watchInstanceReferences(informers: AgentInformers, { clock, memb
     const toKeys = (change: InformerChange<T>): readonly string[] => {
       const used = oldAndNewObjects(change)[0]?.metadata;
       if (used === undefined || !matters(change)) return [];
-      return instances
-        .list()
-        .filter(({ metadata }) => (used.namespace ?? metadata.namespace) === metadata.namespace)
-        .filter((instance) => !isSettled(instance) || uses(instance, used))
-        .map(keyOf);
+      return listKeysWhere(instances, (instance) => {
+        const { namespace } = instance.metadata;
+        return (used.namespace ?? namespace) === namespace && (!isSettled(instance) || uses(instance, used));
+      });
     };
     return relatedKeys(changed, toKeys, { quietMs, clock });
   };
@@ -60,11 +59,12 @@ export function watchInstanceReferences(informers: AgentInformers, { clock, memb
     relatedKeys(leaving, ({ before, after }) => {
       const freed = listTaken(before).filter((name) => !listTaken(after).includes(name));
       if (freed.length === 0) return [];
-      return instances
-        .list()
-        .filter(({ metadata }) => metadata.namespace === before?.metadata.namespace)
-        .filter((instance) => freed.some((name) => usesVolume(instance, { name })))
-        .map(keyOf);
+      return listKeysWhere(
+        instances,
+        (instance) =>
+          instance.metadata.namespace === before?.metadata.namespace &&
+          freed.some((name) => usesVolume(instance, { name })),
+      );
     }),
   );
 }
@@ -79,10 +79,10 @@ export function watchNicNetworks(
     const sides = oldAndNewObjects(change).map((instance) => listDevices(instance, profiles));
     const isUsed = (name: string): boolean =>
       sides.some((devices) => devices?.some(({ nic }) => nic?.network === name) ?? true);
-    return networks
-      .list()
-      .filter(({ metadata }) => metadata.deletionTimestamp !== undefined || isUsed(metadata.name))
-      .map(keyOf);
+    return listKeysWhere(
+      networks,
+      ({ metadata }) => metadata.deletionTimestamp !== undefined || isUsed(metadata.name),
+    );
   };
   const isNew = ({ before }: InformerChange<Instance>): boolean => before === undefined;
   return mergeKeys(

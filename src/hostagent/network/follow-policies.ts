@@ -16,7 +16,7 @@ import { nicOfPort } from '../../api/policy/nic-of-port.ts';
 import { formatKey, keyOf } from '../../api/resource.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
-import { mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
+import { listKeysWhere, mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { oldAndNewObjects, createChangePredicate, hasSpecChanged } from '../../runtime/what-changed.ts';
 import type { AgentInformers } from '../shared/informers.ts';
 import type { NetworkDriver } from './driver.ts';
@@ -98,11 +98,7 @@ class Bridges {
   }
 
   #find(matches: (nic: NicOwner, network: Network) => boolean): readonly string[] {
-    return this.#informers.networks
-      .list()
-      .filter(({ spec }) => spec.type === 'bridge')
-      .filter((network) => this.#listNics(network)?.some((nic) => matches(nic, network)) ?? true)
-      .map(keyOf);
+    return listKeysWhere(this.#informers.networks, (network) => network.spec.type === 'bridge' && (this.#listNics(network)?.some((nic) => matches(nic, network)) ?? true));
   }
 
   /**

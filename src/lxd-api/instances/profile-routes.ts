@@ -17,6 +17,7 @@ import { grantForProfile } from './grants.ts';
 import { readViewContext } from './read-related-objects.ts';
 import { readConfigAndDevices, readOnlyFields, writeConfigAndDevices } from './write-config-and-devices.ts';
 import { buildObject, removeAndWait, requireUnused } from '../resources/writes.ts';
+import { mapConfined } from '../../base/confine-error.ts';
 
 export const profileRoutes: RouteGroup = {
   extensions: ['profile_usedby', 'profiles_all_projects'],
@@ -62,7 +63,7 @@ async function listProfiles(given: Call): Promise<Reply> {
     call.recursion === 0 ? () => [] : readUsers(call),
   ]);
   const context = await readViewContext(call, all);
-  const views = all.map((one) => ({
+  const views = mapConfined(all, (one) => ({
     ...viewProfile(one, context),
     name: one.metadata.name,
     project: one.metadata.namespace,

@@ -20,6 +20,7 @@ import { syncResponse, type Reply } from '../reply.ts';
 import { getInstance, isInCollection, readRelatedObjects } from './read-related-objects.ts';
 import { isLxdBackup, selectSnapshots } from '../../api/storage/snapshot-names.ts';
 import { toLxdBackup } from '../streams/backups.ts';
+import { confineError, mapConfined } from '../../base/confine-error.ts';
 
 /** If a member does not answer in this time, only the usage of its instances is omitted. */
 const usageMs = 5_000;
@@ -29,16 +30,28 @@ export async function listInstances(given: Call): Promise<Reply> {
   const call = widenToAllProjects(given);
   const all = (await listObjects(call, instances)).filter((one) => isInCollection(call, one));
   const around = await readRelatedObjects(call, all);
-  const views =
-    call.recursion > 1 ? await showFull(call, all, around) : all.map((one) => toLxdInstance(one, around));
+  const show =
+    call.recursion > 1
+      ? await prepareFullView(call, all, around)
+      : (one: Instance) => toLxdInstance(one, around);
+  // A client would take a missing instance for deleted.
+  const views = all.map((one) =>
+    confineError(
+      one,
+      () => show(one),
+      (problem) => show(withoutSettings(one, problem)),
+    ),
+  );
   return replyWithList(call, views, ({ name, project }) => pathOf([call.collection, name], project));
 }
 
 export async function readInstance(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const around = await readRelatedObjects(call, [instance]);
-  const [view] =
-    call.recursion > 0 ? await showFull(call, [instance], around) : [toLxdInstance(instance, around)];
+  const view =
+    call.recursion > 0
+      ? (await prepareFullView(call, [instance], around))(instance)
+      : toLxdInstance(instance, around);
   return syncResponse(view, etagOf(toLxdWritableFields(instance, around)));
 }
 
@@ -54,11 +67,24 @@ export async function readState(call: Call): Promise<Reply> {
   );
 }
 
-async function showFull(
+function withoutSettings(
+  { apiVersion, kind, metadata, spec, status = {} }: Instance,
+  problem: string,
+): Instance {
+  return {
+    apiVersion,
+    kind,
+    metadata: { ...metadata, annotations: {} },
+    spec: { type: spec.type, profiles: [], description: `its settings cannot be shown: ${problem}` },
+    status: { member: status.member, state: status.state },
+  };
+}
+
+async function prepareFullView(
   call: Call,
   all: readonly Instance[],
   around: ReferencedObjects,
-): Promise<readonly InstanceView[]> {
+): Promise<(instance: Instance) => InstanceView> {
   const selector = all.length === 1 ? `spec.of.name=${all[0]?.metadata.name ?? ''}` : undefined;
   const [taken = [], usages, lans] = await Promise.all([
     listIfAllowed(call, snapshots, selector),
@@ -71,16 +97,18 @@ async function showFull(
   const backups = Map.groupBy(selectSnapshots(taken, 'Instance').filter(isLxdBackup), (one) =>
     keyInNamespaceOf(one, one.spec.of.name),
   );
-  return all.map((instance) => {
+  return (instance) => {
+    const own = byInstance.get(keyOf(instance));
+    const exports = backups.get(keyOf(instance));
     const view = toLxdInstance(instance, around);
     const state = toLxdInstanceState(instance, view, usages.get(instance.metadata.uid), lans);
     return {
       ...view,
       state,
-      snapshots: byInstance.get(keyOf(instance))?.map((one) => toLxdSnapshot(one, instance, around)) ?? null,
-      backups: backups.get(keyOf(instance))?.map(toLxdBackup) ?? null,
+      snapshots: own === undefined ? null : mapConfined(own, (one) => toLxdSnapshot(one, instance, around)),
+      backups: exports === undefined ? null : mapConfined(exports, toLxdBackup),
     };
-  });
+  };
 }
 
 async function readNetworks(call: Call) {

@@ -16,6 +16,7 @@ import { toLxdProfile, type ReferencedObjects, type ViewContext } from '../../lx
 import type { Call } from '../call.ts';
 import { getObject, listIfAllowed } from '../objects.ts';
 import { notFound } from '../reply.ts';
+import { mapConfined } from '../../base/confine-error.ts';
 
 /** The instance that the route's `:name` names. */
 export async function getInstance(call: Call): Promise<Instance> {
@@ -42,7 +43,10 @@ export async function readRelatedObjects(
   return {
     ...context,
     profiles: new Map(
-      allProfiles.map((one) => [keyOf(one), { ...toLxdProfile(one, context), boot: one.spec.boot }]),
+      mapConfined(
+        allProfiles,
+        (one) => [keyOf(one), { ...toLxdProfile(one, context), boot: one.spec.boot }] as const,
+      ),
     ),
     images: new Map(allImages.map((one) => [keyOf(one), one])),
   };

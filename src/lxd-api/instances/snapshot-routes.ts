@@ -27,6 +27,7 @@ import {
 import { diskTimeoutMs, resourcesOf, startInstanceOperation } from './follow.ts';
 import { getInstance, readRelatedObjects } from './read-related-objects.ts';
 import { readOnlyFields } from './write-config-and-devices.ts';
+import { mapConfined } from '../../base/confine-error.ts';
 
 const all = '/instances/:name/snapshots';
 const one = '/instances/:name/snapshots/:snapshot';
@@ -56,7 +57,7 @@ export async function getSnapshot(call: Call, instance: Instance, name: string):
 async function listViews(call: Call): Promise<Reply> {
   const instance = await getInstance(call);
   const around = await readRelatedObjects(call, [instance]);
-  const views = (await listSnapshots(call, instance)).map((snapshot) =>
+  const views = mapConfined(await listSnapshots(call, instance), (snapshot) =>
     toLxdSnapshot(snapshot, instance, around),
   );
   return replyWithList(call, views, ({ name }) =>

@@ -22,6 +22,7 @@ import { createdResponse, LxdError, syncResponse, type Reply } from '../reply.ts
 import { replyWithEtag, buildPutAndPatchRoutes } from './requests.ts';
 import { listUsedByEntries, usedByOf, type UsedByEntry } from './users.ts';
 import { buildObject, createObject, deleteAfterFailure, removeAndWait } from './writes.ts';
+import { mapConfined } from '../../base/confine-error.ts';
 
 interface Users {
   readonly layers: readonly UsedByEntry[];
@@ -42,7 +43,7 @@ export const aclRoutes: RouteGroup = {
       async handle(given) {
         const call = widenToAllProjects(given);
         const users = await readUsers(call);
-        const views = (await listObjects(call, networkACLs)).map((acl) => viewAcl(acl, users));
+        const views = mapConfined(await listObjects(call, networkACLs), (acl) => viewAcl(acl, users));
         return replyWithList(call, views, ({ name, project }) => pathOf(['network-acls', name], project));
       },
     },

@@ -30,6 +30,7 @@ import { listUsableNetworks } from '../own-projects.ts';
 import { createdResponse, LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
 import { replyWithEtag, buildPutAndPatchRoutes } from './requests.ts';
 import { buildObject, changeOrRevert, deleteAfterFailure, removeAndWait } from './writes.ts';
+import { confineError } from '../../base/confine-error.ts';
 
 /** The NetworkForwards of one listen address, which LXD shows as one forward. */
 type Group = readonly [NetworkForward, ...NetworkForward[]];
@@ -46,8 +47,12 @@ export const forwardRoutes: RouteGroup = {
       method: 'GET',
       path: '/networks/:name/forwards',
       handle: async (call) =>
-        replyWithList(call, [...(await listGroups(call)).values()].map(viewForward), (view) =>
-          locate(call, view.listen_address),
+        replyWithList(
+          call,
+          [...(await listGroups(call))].flatMap(
+            ([address, group]) => confineError(`forward ${address}`, () => viewForward(group)) ?? [],
+          ),
+          (view) => locate(call, view.listen_address),
         ),
     },
     { method: 'POST', path: '/networks/:name/forwards', handle: createForward },

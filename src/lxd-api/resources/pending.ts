@@ -11,6 +11,7 @@ import type { Call } from '../call.ts';
 import { changeObject, findObject, getObject, listIfAllowed } from '../objects.ts';
 import { LxdError } from '../reply.ts';
 import type { MergeRequestIntoView } from './requests.ts';
+import { mapConfined } from '../../base/confine-error.ts';
 
 /*
  * LXD defines a pool or a network member by member, and then creates it with one more request. An object would take effect at
@@ -90,7 +91,7 @@ export async function listPoolOrNetworkViews<T extends KubernetesObject>(
   const pending = (await listPending(call, kind)).filter(
     ({ name }) => !all.some(({ metadata }) => metadata.name === name),
   );
-  return [...all.filter(isListed).map(view), ...pending.map((one) => viewPending(call, kind, one))];
+  return [...mapConfined(all.filter(isListed), view), ...pending.map((one) => viewPending(call, kind, one))];
 }
 
 /** Records a pending pool or network with the config keys of the member in `?target=`. */

@@ -6,6 +6,7 @@ import type { Resource } from '../../api/resource.ts';
 import type { Call } from '../call.ts';
 import { acrossProjects, pathOf } from '../collection.ts';
 import { listObjects } from '../objects.ts';
+import { confineError } from '../../base/confine-error.ts';
 
 type Device = NonNullable<InstanceSpec['devices']>[string];
 
@@ -32,7 +33,7 @@ export async function listUsedByEntries(
   const byProject = Map.groupBy(shared, ({ metadata }) => metadata.namespace);
   const expanded = all.map((one) => ({
     ...one,
-    spec: expandSpec(one, byProject.get(one.metadata.namespace) ?? []) ?? one.spec,
+    spec: confineError(one, () => expandSpec(one, byProject.get(one.metadata.namespace) ?? [])) ?? one.spec,
   }));
   return [...expanded, ...shared].map(({ kind, metadata, spec }) => ({
     kind,

@@ -23,6 +23,7 @@ import {
   shortNameOf,
 } from '../../api/storage/snapshot-names.ts';
 import { readExpiry } from '../resources/requests.ts';
+import { mapConfined } from '../../base/confine-error.ts';
 
 // LXD's backups are not stored as archives: the archive is generated during the download. A named backup is a hidden
 // snapshot. An unnamed one, as `lxc export` creates it, stores nothing: its generated name encodes its options.
@@ -82,7 +83,7 @@ async function listBackups<T extends KubernetesObject>(
 ): Promise<Reply> {
   const subject = { ...(await get(call)), kind: resource.kind };
   const [path = ''] = Object.values(locate(subject)).flat();
-  const views = (await readBackups(call, subject)).map(toLxdBackup);
+  const views = mapConfined(await readBackups(call, subject), toLxdBackup);
   return replyWithList(call, views, ({ name }) =>
     path.replace(/$|\?/, (rest) => `/backups/${encodeURIComponent(toLxdName(name))}${rest}`),
   );

@@ -13,6 +13,7 @@ import type { InstanceRecords } from '../../storage/instance-records.ts';
 import { instanceHostName, parseInstanceHostName, volumeName } from '../../shared/instance-names.ts';
 import { planInstanceStop } from '../../instance/plan.ts';
 import { withDependencyBootPriority, indexDependencies } from '../../../api/instance/dependencies.ts';
+import { confineError } from '../../../base/confine-error.ts';
 
 /** How an instance is stopped when its host shuts down. */
 export interface StopOrder {
@@ -47,7 +48,7 @@ export function listStopOrders(
   return new Map(
     instances.map((instance) => {
       const { name, namespace = defaultNamespace } = instance.metadata;
-      const { priority, stopSeconds } = bootOf(instance);
+      const { priority, stopSeconds } = confineError(instance, () => bootOf(instance)) ?? bootSettings({});
       return [instanceHostName(namespace, name), { priority, graceMs: stopSeconds * 1_000 }];
     }),
   );

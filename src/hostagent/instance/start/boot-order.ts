@@ -7,6 +7,7 @@ import type { Clock } from '../../../base/clock.ts';
 import type { Informer } from '../../../runtime/informer.ts';
 import { uidOf } from '../../shared/agent-tools.ts';
 import { shouldRun } from '../../../api/instance/should-run.ts';
+import { mapConfined } from '../../../base/confine-error.ts';
 
 interface BootInformers {
   readonly instances: Informer<Instance>;
@@ -91,7 +92,7 @@ function orderNamespace(clock: Pick<Clock, 'monotonicMs'>, entries: readonly Boo
 }
 
 export function listBootEntries({ instances, profiles }: BootInformers): readonly BootEntry[] {
-  return instances.list().flatMap((instance) => findBootEntry(instance, profiles) ?? []);
+  return mapConfined(instances.list(), (instance) => findBootEntry(instance, profiles) ?? []).flat();
 }
 
 /** Returns undefined for an instance that should not run, or lacks a profile. */

@@ -15,6 +15,7 @@ import { replyWithEtag, buildPutAndPatchRoutes } from '../requests.ts';
 import { createObject, removeAndWait, requireUnused } from '../writes.ts';
 import { listVisibleObjects } from '../users.ts';
 import { formatTruncatedList } from '../../../base/format-truncated-list.ts';
+import { mapConfined } from '../../../base/confine-error.ts';
 
 const path = '/cluster/groups/:name';
 
@@ -24,7 +25,7 @@ export const groupRoutes: readonly Route[] = [
     path: '/cluster/groups',
     async handle(call) {
       const all = await listObjects(call, members);
-      const views = (await listObjects(call, clusterGroups)).map((group) => viewGroup(group, all));
+      const views = mapConfined(await listObjects(call, clusterGroups), (group) => viewGroup(group, all));
       return replyWithList(call, views, ({ name }) => pathOf(['cluster', 'groups', name]));
     },
   },

@@ -27,6 +27,7 @@ import { LxdError, syncResponse, type Reply } from '../../reply.ts';
 import { waitFor, waitUntil } from '../../../runtime/wait-for.ts';
 import { replyWithEtag, buildPutAndPatchRoutes, type MergeRequestIntoView } from '../requests.ts';
 import { deleteObject } from '../writes.ts';
+import { mapConfined } from '../../../base/confine-error.ts';
 
 const path = '/cluster/members/:name';
 const rules = memberForm.rules ?? { keys: {} };
@@ -36,7 +37,7 @@ export const memberRoutes: readonly Route[] = [
     method: 'GET',
     path: '/cluster/members',
     handle: async (call) =>
-      replyWithList(call, (await listObjects(call, members)).map(viewMember), (view) =>
+      replyWithList(call, mapConfined(await listObjects(call, members), viewMember), (view) =>
         pathOf(['cluster', 'members', view.server_name]),
       ),
   },

@@ -20,6 +20,7 @@ import {
   type LxdImageMetadata,
 } from './catalog.ts';
 import { findAlias, findByPrefix, readCatalog, waitForImage } from './image-access.ts';
+import { mapConfined } from '../../../base/confine-error.ts';
 
 export interface Alias {
   readonly name: string;
@@ -33,7 +34,7 @@ export const aliasRoutes: readonly Route[] = [
     method: 'GET',
     path: '/images/aliases',
     async handle(call) {
-      const views = (await readCatalog(call)).flatMap((entry) => entry.images.map(viewAlias));
+      const views = (await readCatalog(call)).flatMap((entry) => mapConfined(entry.images, viewAlias));
       const named = views.filter(({ name }) => name !== '');
       return replyWithList(call, named, ({ name }) => locate(call, name));
     },

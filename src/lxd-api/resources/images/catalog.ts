@@ -7,6 +7,7 @@ import { compareText } from '../../../base/compare-text.ts';
 import { asObject, isJsonObject, parseJson } from '../../../base/json-object.ts';
 import type { LxdConfigMap } from '../../../lxd/lxd-objects.ts';
 import { goZeroTime } from '../../../lxd/views/instance-view.ts';
+import { confineError } from '../../../base/confine-error.ts';
 
 /*
  * LXD has one image for each fingerprint, with any number of aliases. Muster has one Image for each name. So an LXD image is all
@@ -64,7 +65,7 @@ export function fingerprintOf({ status }: Image): string {
 /** Leaves out Images without content, deleted ones, and the temporary ones of imports. */
 export function buildCatalog(all: readonly Image[]): readonly CatalogEntry[] {
   const orderOf = (image: Image): string =>
-    `${Number(aliasOf(image) !== undefined)} ${image.metadata.creationTimestamp ?? ''} ${image.metadata.name}`;
+    `${Number(confineError(image, () => aliasOf(image)) !== undefined)} ${image.metadata.creationTimestamp ?? ''} ${image.metadata.name}`;
   const shown = all
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .filter(({ metadata, status }) => status?.digest && !metadata.annotations?.[exportedAnnotation])

@@ -19,6 +19,7 @@ import { aliasRoutes, updateLxdImageMetadata } from './aliases.ts';
 import { buildCatalog, originalImageProperties, viewImage } from './catalog.ts';
 import { exportImage } from './export-image.ts';
 import { getEntry } from './image-access.ts';
+import { confineError } from '../../../base/confine-error.ts';
 
 const path = '/images/:fingerprint';
 
@@ -120,9 +121,8 @@ async function refresh(call: Call, image: Image): Promise<boolean> {
 async function listImages(call: Call): Promise<Reply> {
   const all = await listObjects(widenToAllProjects(call), images);
   const catalog = [...Map.groupBy(all, ({ metadata }) => metadata.namespace).values()].flatMap(buildCatalog);
-  return replyWithList(call, catalog.map(viewImage), ({ fingerprint, project }) =>
-    pathOf(['images', fingerprint], project),
-  );
+  const views = catalog.flatMap((entry) => confineError(entry.primary, () => viewImage(entry)) ?? []);
+  return replyWithList(call, views, ({ fingerprint, project }) => pathOf(['images', fingerprint], project));
 }
 
 /** Lets another server download this image from this member, as the caller. The secret begins with its operation's ID. */

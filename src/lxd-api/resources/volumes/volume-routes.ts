@@ -32,6 +32,7 @@ import {
   viewVolume,
   volumePath,
 } from './volume-access.ts';
+import { mapConfined } from '../../../base/confine-error.ts';
 
 const snapshotPath = `${volumePath}/snapshots/:snapshot`;
 
@@ -82,7 +83,7 @@ export const volumeRoutes: RouteGroup = {
       path: `${volumePath}/snapshots`,
       async handle(call) {
         const volume = await getVolume(call);
-        const views = (await listSnapshots(call, volume)).map((one) => viewSnapshot(volume, one));
+        const views = mapConfined(await listSnapshots(call, volume), (one) => viewSnapshot(volume, one));
         return replyWithList(call, views, ({ name }) =>
           locateVolume(volume, 'snapshots', name.replace(/.*\//, '')),
         );
@@ -188,13 +189,14 @@ async function listVolumes(given: Call): Promise<Reply> {
   const custom = volumes
     .filter(({ spec }) => spec.pool === pool)
     .flatMap((volume) => [
-      viewVolume(volume, users),
-      ...taken
-        .filter(
+      ...mapConfined([volume], () => viewVolume(volume, users)),
+      ...mapConfined(
+        taken.filter(
           ({ metadata, spec }) =>
             metadata.namespace === volume.metadata.namespace && spec.of.name === volume.metadata.name,
-        )
-        .map((one) => viewSnapshot(volume, one)),
+        ),
+        (one) => viewSnapshot(volume, one),
+      ),
     ]);
   const views = [...roots, ...custom].filter(({ type }) => ['', type].includes(call.param('type')));
   return replyWithList(call, views, ({ type, name, project }) =>
