@@ -187,7 +187,9 @@ class ObjectRow extends Component<RowProps> {
     if (this.#failed === object)
       return (
         <tr class="group" aria-rowindex={index + 2}>
-          <th colSpan={columns.length + 2} scope="row">{keyOf(object)} cannot be shown</th>
+          <th colSpan={columns.length + 2} scope="row">
+            {keyOf(object)} cannot be shown
+          </th>
         </tr>
       );
     this.#isWhole ||= !this.props.isHurried;

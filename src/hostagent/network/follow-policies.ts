@@ -98,7 +98,12 @@ class Bridges {
   }
 
   #find(matches: (nic: NicOwner, network: Network) => boolean): readonly string[] {
-    return listKeysWhere(this.#informers.networks, (network) => network.spec.type === 'bridge' && (this.#listNics(network)?.some((nic) => matches(nic, network)) ?? true));
+    return listKeysWhere(
+      this.#informers.networks,
+      (network) =>
+        network.spec.type === 'bridge' &&
+        (this.#listNics(network)?.some((nic) => matches(nic, network)) ?? true),
+    );
   }
 
   /**

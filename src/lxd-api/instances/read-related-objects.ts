@@ -56,9 +56,9 @@ export async function readViewContext(
   call: Call,
   layers: readonly (Instance | Profile)[],
 ): Promise<ViewContext> {
-  const hasVolume = layers.some(({ spec }) =>
+  const hasVolume = mapConfined(layers, ({ spec }) =>
     Object.values(spec.devices ?? {}).some(({ disk }) => disk?.volume !== undefined),
-  );
+  ).includes(true);
   const volumes = hasVolume ? await listIfAllowed(call, storageVolumes) : [];
   return {
     poolsOfVolumes: new Map(volumes?.map((one) => [keyOf(one), one.spec.pool])),

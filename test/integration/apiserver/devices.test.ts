@@ -62,26 +62,45 @@ describe('apiserver: devices that can never work', () => {
     it(`refuses ${JSON.stringify(devices)}`, async () =>
       assert.match(await createInstance({ devices }), want));
 
-  it('lets an instance that already has a device node as a disk source be updated, but not add another', async () => {
-    const metadata = { name: 'old', annotations: { [restoredFromAnnotation]: 'old' } };
-    assert.equal(await createInstance(node, metadata), 'accepted');
-    assert.equal(await patch('old', { running: false, devices: { y: disk('/srv', '/srv') } }), 'accepted');
-    assert.match(await patch('old', { devices: { x: disk('/dev/kvm') } }), /device node/);
+  describe('that an earlier release has stored', () => {
+    before(async () => {
+      const metadata = { name: 'old', namespace: 'default', uid: 'old' };
+      const value = Buffer.from(
+        JSON.stringify({ apiVersion, kind: 'Instance', metadata, spec: { image: 'busybox', ...node } }),
+      );
+      const key = '/registry/muster.dev/instances/default/old';
+      await server.store.commit({ conditions: [], operations: [{ kind: 'put', key, value }] });
+      assert.equal(
+        await create('Snapshot', { of: { kind: 'Instance', name: 'old' } }, { name: 'old.s' }),
+        'accepted',
+      );
+    });
+
+    it('may stay in an update, but get no other', async () => {
+      assert.equal(await patch('old', { running: false, devices: { y: disk('/srv', '/srv') } }), 'accepted');
+      assert.match(await patch('old', { devices: { x: disk('/dev/kvm') } }), /device node/);
+    });
+
+    it('may stay in a copy or a rename, but get no other', async () => {
+      for (const origin of [{ from: { kind: 'Snapshot', name: 'old.s' } }, { renamedFrom: 'old' }]) {
+        assert.match(await createInstance({ devices: { x: disk('/dev/kvm') }, ...origin }), /device node/);
+        assert.equal(await createInstance({ ...node, ...origin }), 'accepted');
+      }
+    });
   });
 
-  it('lets an instance with a device node as a disk source be copied, renamed, imported and restored', async () => {
+  it('takes no name or annotation as proof that a device was stored before', async () => {
     const upload = { name: 'upload', annotations: { [exportedAnnotation]: 'true' } };
     assert.equal(await create('Image', { source: { file: 'x.tar', member: 'm1' } }, upload), 'accepted');
     const origins = [
-      { from: { kind: 'Snapshot', name: 's' } },
-      { renamedFrom: 'old' },
+      { from: { kind: 'Snapshot', name: 'absent' } },
+      { from: { kind: 'Transfer', name: 'absent' } },
+      { renamedFrom: 'absent' },
       { image: 'import' },
       { image: 'upload' },
     ];
-    for (const origin of origins) assert.equal(await createInstance({ ...node, ...origin }), 'accepted');
-    assert.equal(
-      await create('Profile', node, { annotations: { [restoredByAnnotation]: 'uid' } }),
-      'accepted',
-    );
+    for (const origin of origins) assert.match(await createInstance({ ...node, ...origin }), /device node/);
+    for (const key of [restoredByAnnotation, restoredFromAnnotation])
+      assert.match(await createInstance(node, { annotations: { [key]: 'x' } }), /device node/);
   });
 });

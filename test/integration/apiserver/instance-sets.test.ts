@@ -103,6 +103,7 @@ describe('apiserver: the rollout settings of an InstanceSet', () => {
     const rules = [
       { apiGroups: ['muster.dev'], resources: ['instancesets'], verbs: ['create', 'patch'] },
       { apiGroups: ['muster.dev'], resources: ['instances'], verbs: ['create'] },
+      { apiGroups: ['muster.dev'], resources: ['images/content'], verbs: ['get'] },
     ];
     await admin.send('POST', `/apis/${rbac}/v1/clusterroles`, { ...named, kind: 'ClusterRole', rules });
     await admin.send('POST', `/apis/${rbac}/v1/clusterrolebindings`, {

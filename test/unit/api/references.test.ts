@@ -11,6 +11,9 @@ import {
 } from '../../../src/api/references/rename-references-in.ts';
 import { warnOfDependencies } from '../../../src/apiserver/admission/dependency-warnings.ts';
 import { buildReferrer, listSchemas, storeObjects } from '../../support/references.ts';
+import { readDefinitions } from '../../support/kinds.ts';
+import { listFields as listSchemaFields } from '../../support/odd-values/vary-field.ts';
+import { valueAt } from '../../../src/base/json-object.ts';
 
 const renamable = ['ClusterGroup', 'Instance', 'Member', 'Namespace', 'Network', 'NetworkACL', 'Profile'];
 /** Such a network cannot be renamed. */
@@ -105,7 +108,13 @@ describe('api: references inside other objects', () => {
     assert.deepEqual(renameMember(build('a'), 'a', 'b'), build('b'));
   });
 
-  for (const declared of [undefined, { kind: 'Unknown' }, { kind: 'Secret', rename: 'maybe' }])
+  for (const [declared, lacking] of [
+    [undefined, 'a valid x-muster-ref'],
+    [{ kind: 'Unknown' }, 'a valid x-muster-ref'],
+    [{ kind: 'Secret', rename: 'maybe' }, 'a valid x-muster-ref'],
+    [{ kind: 'Secret', right: 'read' }, 'a valid x-muster-ref'],
+    [{ kind: 'Secret' }, 'a right'],
+  ] as const)
     it(`refuses a new text field that is declared as ${JSON.stringify(declared)}`, () => {
       const spec = { properties: { owner: { type: 'string', 'x-muster-ref': declared } } };
       const crd = {
@@ -116,7 +125,22 @@ describe('api: references inside other objects', () => {
       };
       assert.throws(
         () => buildReferencesModule([{ file: 'thing.yaml', crd }]),
-        /spec.owner needs a valid x-muster-ref/,
+        new RegExp(`spec.owner needs ${lacking}`),
       );
     });
+
+  it("declares the Restriction's check for every member, group, network and pool that a tenant can name", () => {
+    const restricted = ['ClusterGroup', 'Member', 'Network', 'StoragePool'];
+    const notByTenants = ['NetworkPort', 'Restriction', 'TrashItem'];
+    const unchecked = readDefinitions()
+      .filter(({ kind }) => kind.namespaced && !notByTenants.includes(kind.kind))
+      .flatMap(({ kind }) =>
+        listSchemaFields(kind.schema.properties?.['spec'] ?? {}).flatMap(({ path, schema }) => {
+          const [target, right] = ['kind', 'right'].map((key) => valueAt(schema, ['x-muster-ref', key]));
+          const isRestricted = restricted.includes(String(target));
+          return isRestricted === (right === 'restriction') ? [] : [kind.kind, ...path].join('.');
+        }),
+      );
+    assert.deepEqual(unchecked, []);
+  });
 });

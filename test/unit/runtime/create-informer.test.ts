@@ -157,4 +157,22 @@ describe('runtime/create-informer', () => {
     await settle(clock, 60_000);
     assert.equal(log.length, 4);
   });
+
+  it('keeps its watch, and tells the other subscribers, if one throws', async () => {
+    const { clock, informer, log } = start([
+      { list: ['a@1'] },
+      { watch: [added('b@2'), added('c@3')], stay: true },
+    ]);
+    const keys: string[] = [];
+    informer.subscribe(({ key }) => assert.equal(key, 'n/c'));
+    informer.subscribe(({ key }) => keys.push(key));
+    await settle(clock, 1_000);
+    assert.deepEqual(
+      [log, keys],
+      [
+        ['list 0', 'watch 1'],
+        ['n/a', 'n/b', 'n/c'],
+      ],
+    );
+  });
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import type { Informer, InformerChange } from '../../../src/runtime/informer.ts';
 import {
+  listKeysWhere,
   debouncedKeys,
   mergeKeys,
   ownKeys,
@@ -104,5 +105,27 @@ describe('runtime/key-stream', () => {
     stop.abort();
     await clock.advance(250);
     assert.deepEqual(keys, ['n/a', 'x', 'x']);
+  });
+
+  it('goes on after a key function has thrown', async () => {
+    const { informer, change } = buildInformer('bad', 'good');
+    const clock = new FakeClock();
+    const check = (key: string): boolean => key.endsWith('good') || assert.fail(key);
+    let calls = 0;
+    const failOnce = () => ((calls += 1) === 1 ? assert.fail('once') : ['again']);
+    const related = collect(relatedKeys(informer, ({ key }) => (check(key) ? [key] : [])));
+    const periodic = collect(periodicKeys(failOnce, 1_000, clock));
+    change('bad');
+    change('good');
+    await clock.advance(2_000);
+    assert.deepEqual([related.keys, periodic.keys], [['n/good'], ['again']]);
+  });
+
+  it('wakes an object that cannot be tested, and those after it', () => {
+    const { informer } = buildInformer('bad', 'other', 'good');
+    const keys = listKeysWhere(informer, ({ metadata: { name } }) =>
+      name === 'bad' ? assert.fail(name) : name === 'good',
+    );
+    assert.deepEqual(keys, ['n/bad', 'n/good']);
   });
 });

@@ -172,4 +172,34 @@ describe('api/policy/compile-policy: the defaults of a network', () => {
       ],
     );
   });
+
+  it('fails closed for a stored block with a zone', () => {
+    const evaluate = (action: 'Allow' | 'Drop', ipBlock: { cidr: string; except?: string[] }) => {
+      const defaultAction = action === 'Drop' ? 'Allow' : 'Drop';
+      const acls = [
+        buildAcl('shop/a', {
+          instanceSelector: {},
+          ingress: { rules: [{ action, from: [{ ipBlock }] }], defaultAction },
+        }),
+      ];
+      const packet = { source: 'fd77::7', destination: 'fd77::12', protocol: 'ping' } as const;
+      return evaluatePacket(compilePolicy(castSources({ acls })), 'db', 'ingress', packet)[0]?.action;
+    };
+    assert.equal(evaluate('Drop', { cidr: 'fd77::%a/64' }), 'Drop');
+    assert.equal(evaluate('Allow', { cidr: '::/0', except: ['fd77::%a/64'] }), 'Drop');
+  });
+
+  it('drops the traffic of only those NICs whose ACL cannot be compiled', () => {
+    const open = { defaultAction: 'Allow' } as const;
+    const acls = [
+      buildAcl('shop/broken', { ingress: { ...open, rules: [null as never] } }),
+      buildAcl('shop/sound', { instanceSelector: {}, ingress: open }),
+    ];
+    const compiled = compilePolicy(castSources({ acls, nicAcls: { db: ['broken'] } }));
+    const packet = { source: 'fd77::7', destination: 'fd77::12', protocol: 'ping' } as const;
+    assert.deepEqual(
+      ['db', 'web'].map((nic) => evaluatePacket(compiled, nic, 'ingress', packet)[0]?.action),
+      ['Drop', 'Allow'],
+    );
+  });
 });

@@ -106,4 +106,16 @@ describe('controllers/views/references', () => {
     references.close();
     assert.equal(instances.subscribers.size + profiles.subscribers.size, 0);
   });
+
+  it('counts an instance that it cannot read as a user of what it names, and indexes the others', () => {
+    const devices = { ...disk('fast'), broken: null as never };
+    const broken = (name: string) => buildInstance(name, { generation: 1, spec: { devices } });
+    const { instances, pool } = start([broken('early')]);
+    instances.put(broken('late'));
+    instances.put(buildInstance('sound', { generation: 1, spec: { devices: disk('fast') } }));
+    assert.deepEqual(
+      pool('fast'),
+      ['early', 'late', 'sound'].map((name) => `instance default/${name}`),
+    );
+  });
 });
