@@ -6,7 +6,7 @@ import { resourcePath, type Resource } from '../../api/resource.ts';
 import { withQuery } from '../../runtime/request.ts';
 import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { Call, StartOperationOptions, Route } from '../call.ts';
-import { goZeroTime } from '../../lxd/views/instance-view.ts';
+import { toGoTime } from '../../lxd/views/go-time.ts';
 import { replyWithList } from '../collection.ts';
 import { checkName, listObjects } from '../objects.ts';
 import { LxdError, notFound, notSupported, syncResponse, type Reply } from '../reply.ts';
@@ -64,8 +64,8 @@ export function toLxdBackup(snapshot: Snapshot) {
   const isAlone = snapshot.spec.description?.includes('-instance-') === true;
   return {
     name: shortNameOf(snapshot).slice(prefix.length),
-    created_at: snapshot.status?.takenAt ?? goZeroTime,
-    expires_at: snapshot.spec.expiresAt ?? goZeroTime,
+    created_at: toGoTime(snapshot.status?.takenAt),
+    expires_at: toGoTime(snapshot.spec.expiresAt),
     ...(snapshot.spec.of.kind === 'Instance' ? { instance_only: isAlone } : { volume_only: isAlone }),
     optimized_storage: false,
   };

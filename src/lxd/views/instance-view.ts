@@ -15,6 +15,7 @@ import type { LxdDevices, LxdConfigMap } from '../lxd-objects.ts';
 import type { ConfigRules } from '../translate-config.ts';
 import { toLxdConfig } from './config-view.ts';
 import { toLxdDevices, type DeviceViewOptions } from './device-view.ts';
+import { goZeroTime, toGoTime } from './go-time.ts';
 
 /** What instances refer to, by `namespace/name`. */
 export interface ReferencedObjects extends ViewContext {
@@ -54,7 +55,6 @@ export interface InstanceView extends WritableInstance {
 }
 
 /** Go's zero time, which LXD uses for a timestamp that is not set. */
-export const goZeroTime = '0001-01-01T00:00:00Z';
 const statusCodes = {
   Stopped: 102,
   Running: 103,
@@ -146,9 +146,27 @@ export function selectShownSnapshots(all: readonly Snapshot[]): readonly Snapsho
   );
 }
 
+/** Returns undefined unless the snapshot has settings that a client can read. Its creator may have supplied any JSON. */
+function showSnapshotSettings(
+  snapshot: Snapshot,
+  instance: Instance,
+  around: ReferencedObjects,
+): InstanceView | undefined {
+  const then = withSnapshotSettings(instance, snapshot);
+  if (then === undefined) return undefined;
+  try {
+    const view = toLxdInstance(then, around);
+    const maps = [view.config, view.expanded_config, ...Object.values(view.expanded_devices)];
+    const texts: readonly unknown[] = [...view.profiles, ...maps.flatMap((map) => Object.values(map))];
+    return texts.every((text) => typeof text === 'string') ? view : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** A snapshot without settings, such as one of an earlier release, shows those that the instance has now. */
 export function toLxdSnapshot(snapshot: Snapshot, instance: Instance, around: ReferencedObjects) {
-  const then = toLxdInstance(withSnapshotSettings(instance, snapshot) ?? instance, around);
+  const then = showSnapshotSettings(snapshot, instance, around) ?? toLxdInstance(instance, around);
   const { architecture, config, devices, ephemeral, profiles, last_used_at } = then;
   return {
     architecture,
@@ -160,8 +178,8 @@ export function toLxdSnapshot(snapshot: Snapshot, instance: Instance, around: Re
     profiles,
     last_used_at,
     name: shortNameOf(snapshot),
-    created_at: snapshot.status?.takenAt ?? snapshot.metadata.creationTimestamp ?? goZeroTime,
-    expires_at: snapshot.spec.expiresAt ?? goZeroTime,
+    created_at: toGoTime(snapshot.status?.takenAt ?? snapshot.metadata.creationTimestamp),
+    expires_at: toGoTime(snapshot.spec.expiresAt),
     stateful: snapshot.spec.stateful === true,
     size: -1,
   };

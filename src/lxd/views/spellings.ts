@@ -1,6 +1,6 @@
 import type { KubernetesObject } from '../../api/meta.ts';
 import { lxdSpellingsAnnotation } from '../../api/names.ts';
-import { asObject, isJsonObject, parseJson } from '../../base/json-object.ts';
+import { asText, asObject, isJsonObject, parseJson } from '../../base/json-object.ts';
 import { hashValue } from './hash-value.ts';
 
 /**
@@ -21,7 +21,7 @@ export function readVerbatimValues(
   const text = metadata.annotations?.[lxdSpellingsAnnotation];
   const entries = text === undefined ? [] : Object.entries(asObject(asObject(parseJson(text))[section]));
   return new Map(
-    entries.flatMap(([key, one]) => (Array.isArray(one) ? [[key, [String(one[0]), one[1]]] as const] : [])),
+    entries.flatMap(([key, one]) => (Array.isArray(one) ? [[key, [asText(one[0]), one[1]]] as const] : [])),
   );
 }
 

@@ -55,21 +55,23 @@ const syntax = [
 
 export const oddDocuments = [
   ...['null', '[null]', '{}', '{', '{"__proto__":{"a":1}}'],
-  ...[null, 1, 'x', [null, 1], { a: null, b: 1, c: [1], d: [{}, {}], e: { f: 1 } }].flatMap((value) => {
-    const keys = [
-      'a',
-      'alias',
-      'config',
-      'devices',
-      'expiresAt',
-      'profiles',
-      'properties',
-      'resources',
-      'rules',
-    ];
-    const fields = Object.fromEntries(keys.map((key) => [key, value]));
-    return [JSON.stringify(fields), JSON.stringify({ spec: fields, metadata: value })];
-  }),
+  ...[null, 1, 'x', [null, 1], { a: null, b: 1, c: [1], d: [{ toString: 1 }, {}], e: { f: 1 } }].flatMap(
+    (value) => {
+      const keys = [
+        'a',
+        'alias',
+        'config',
+        'devices',
+        'expiresAt',
+        'profiles',
+        'properties',
+        'resources',
+        'rules',
+      ];
+      const fields = Object.fromEntries(keys.map((key) => [key, value]));
+      return [JSON.stringify(fields), JSON.stringify({ spec: fields, metadata: value })];
+    },
+  ),
 ];
 
 export const oddTexts = [...words, ...syntax, ...times.slice(0, 3), zoned];

@@ -9,7 +9,7 @@ import type { Tenant } from '../apiserver/tenant.ts';
 import { readDefinitions } from '../kinds.ts';
 import { listOddValues, oddFormats } from './odd-values.ts';
 import {
-  closedFields,
+  isClosedField,
   findCompanions,
   findExamples,
   listBaseSpecs,
@@ -55,7 +55,10 @@ export class OddWriter {
     for (const field of listFields(readSpecSchema(kind))) {
       const name = nameField(kind, field);
       if (isClosedField(name)) continue;
-      const all = [...(oddFormats[field.schema.format ?? ''] ?? []), ...(this.#findExamples(kind, field) ?? [])];
+      const all = [
+        ...(oddFormats[field.schema.format ?? ''] ?? []),
+        ...(this.#findExamples(kind, field) ?? []),
+      ];
       const refusals = [];
       for (const value of all.length > 3 ? all : [undefined])
         refusals.push(await this.#storeField(kind, field, value));
@@ -134,11 +137,12 @@ export class OddWriter {
     const random = this.#random;
     const name = nameField(kind, field);
     const examples = this.#findExamples(kind, field) ?? [];
-    const odd = pinnedFields.test(name)
-      ? examples
-      : [...listOddValues(field.schema), ...examples];
+    const odd = pinnedFields.test(name) ? examples : [...listOddValues(field.schema), ...examples];
     const root = { path: [], schema: readSpecSchema(kind) };
-    const base = omitUndefined({ ...listBaseSpecs(this.#site, `o${this.#stored.length}`)[kind.kind], ...findCompanions(name, this.#site) });
+    const base = omitUndefined({
+      ...listBaseSpecs(this.#site, `o${this.#stored.length}`)[kind.kind],
+      ...findCompanions(name, this.#site),
+    });
     for (let count = 0; count < (fixed === undefined ? maxDrafts : 30); count += 1) {
       const value =
         fixed ?? pick(count >= 6 && count % 2 === 0 && examples.length > 0 ? examples : odd, random);
@@ -178,7 +182,8 @@ export class OddWriter {
 
 /** One write after the other would wake the same controllers each time. */
 async function inBatches(all: readonly Stored[], write: (one: Stored) => Promise<unknown>): Promise<void> {
-  for (let start = 0; start < all.length; start += batchSize) await Promise.all(all.slice(start, start + batchSize).map(write));
+  for (let start = 0; start < all.length; start += batchSize)
+    await Promise.all(all.slice(start, start + batchSize).map(write));
 }
 
 function nameField({ kind }: ServedKind, { path }: Field): string {

@@ -22,7 +22,10 @@ const names: Readonly<Record<string, string>> = {
 };
 
 /** An ordinary spec of each kind. Instances come late, because each change of what they may use wakes them. */
-export function listBaseSpecs({ url }: Pick<Site, 'url'>, name = 'base'): Readonly<Record<string, JsonObject>> {
+export function listBaseSpecs(
+  { url }: Pick<Site, 'url'>,
+  name = 'base',
+): Readonly<Record<string, JsonObject>> {
   return {
     // LXD's API lists the Images with the same content as one.
     Image: { source: { url: `${url}/${name}.tar` } },
@@ -62,7 +65,9 @@ export function isClosedField(name: string): boolean {
 
 /** Returns the part of a spec that the named field, such as `Instance.boot.after.*`, needs around it. */
 export function findCompanions(name: string, { diskID }: Site): JsonObject {
-  const device = (type: string, settings: object) => ({ devices: { a: { type, [type.replace('-char', 'Device')]: settings } } });
+  const device = (type: string, settings: object) => ({
+    devices: { a: { type, [type.replace('-char', 'Device')]: settings } },
+  });
   const rules = (rule: object) => ({ rules: [{ action: 'Drop', ...rule }] });
   const ports = [{ protocol: 'TCP', port: 1 }];
   const block = [{ ipBlock: { cidr: '0.0.0.0/0' } }];
@@ -78,9 +83,21 @@ export function findCompanions(name: string, { diskID }: Site): JsonObject {
     [/^Image\.(autoUpdate|refresh|source\.(alias|remote))$/, { source: { remote: 'base', alias: 'a' } }],
     [/^Image\.source\.(file|member)$/, { source: { file: 'a', member: 'n1' } }],
     [/^Image\.source\.(compression|snapshot)$/, { source: { snapshot: 'base' } }],
-    [/^InstanceSet\.volumeClaim/, { template: { spec: claim }, volumeClaimTemplates: [{ metadata: { name: 'a' }, spec: { pool: 'local' } }] }],
+    [
+      /^InstanceSet\.volumeClaim/,
+      {
+        template: { spec: claim },
+        volumeClaimTemplates: [{ metadata: { name: 'a' }, spec: { pool: 'local' } }],
+      },
+    ],
     [/^NetworkACL.*\.ipBlock\./, { ingress: rules({ from: block }), egress: rules({ to: block }) }],
-    [/^NetworkACL.*\.(ports|sourcePorts)\.\*\.(endPort|port)$/, { ingress: rules({ ports, sourcePorts: [{ port: 1 }] }), egress: rules({ ports, sourcePorts: [{ port: 1 }] }) }],
+    [
+      /^NetworkACL.*\.(ports|sourcePorts)\.\*\.(endPort|port)$/,
+      {
+        ingress: rules({ ports, sourcePorts: [{ port: 1 }] }),
+        egress: rules({ ports, sourcePorts: [{ port: 1 }] }),
+      },
+    ],
     [/^Operation\.(diskID|image)$/, { action: 'Rebuild', diskID }],
     [/^Operation\.(snapshot|withSettings|withVolumes)$/, { action: 'Restore', snapshot: 'absent', diskID }],
     [/^Operation\.pool$/, { action: 'Move' }],
@@ -96,9 +113,19 @@ export function findCompanions(name: string, { diskID }: Site): JsonObject {
 }
 
 /** Returns values for a field whose rules its schema does not express. For a map, they are keys. */
-export function findExamples(name: string, { schema }: Field, { diskID, url }: Site): readonly unknown[] | undefined {
-  const templates = [null, 1, 'a', { a: null }].map((value) => ({ image: 'base', devices: value, unknown: value }));
-  const patches = oddDocuments.filter((text) => text.startsWith('{"')).map((text): unknown => JSON.parse(text));
+export function findExamples(
+  name: string,
+  { schema }: Field,
+  { diskID, url }: Site,
+): readonly unknown[] | undefined {
+  const templates = [null, 1, 'a', { a: null }].map((value) => ({
+    image: 'base',
+    devices: value,
+    unknown: value,
+  }));
+  const patches = oddDocuments
+    .filter((text) => text.startsWith('{"'))
+    .map((text): unknown => JSON.parse(text));
   const rows: Rows<readonly unknown[]> = [
     [/\.url$/, [`${url}/%zz`, `${url}/a/../b`, `${url}/base`]],
     [/\.diskID$/, [diskID]],
@@ -115,6 +142,7 @@ export function findExamples(name: string, { schema }: Field, { diskID, url }: S
     [/^InstanceSet\.volumeClaimTemplates.*\.size$/, ['1Gi']],
     [/^Operation\.of\.name$/, ['target']],
     [/^Operation\.to\.patch$/, [{}, ...patches]],
+    [/^Replicator\.config$/, ['user.__proto__']],
     [/^Snapshot\.replaces$/, ['spare']],
     [/^Snapshot\.settings$/, oddDocuments],
   ];

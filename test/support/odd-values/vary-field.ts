@@ -86,10 +86,7 @@ function buildPlain(field: Field, choices: Choices): unknown {
   if (schema.properties !== undefined) return fillObject(field, undefined, choices, choices.noise);
   const isFreeText =
     schema.type === 'string' && (schema.enum ?? schema.format ?? schema.pattern) === undefined;
-  return pick(
-    choices.findExamples(field) ?? (isFreeText ? ['a'] : listOddValues(schema)),
-    choices.random,
-  );
+  return pick(choices.findExamples(field) ?? (isFreeText ? ['a'] : listOddValues(schema)), choices.random);
 }
 
 function findEntrySchema({ additionalProperties, items }: OpenApiSchema): OpenApiSchema | undefined {

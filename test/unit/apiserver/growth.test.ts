@@ -168,7 +168,7 @@ describe('apiserver: the work for one request among many instances', () => {
       };
       const served = buildKind({ schema, selectableFields: ['status.member'] });
       const kind = { served, schema: compileKindSchema(served) } as ResourceKind; // all that is read
-      const selection = parseSelection(new URLSearchParams({ fieldSelector: selector }), kind);
+      const selection = parseSelection(new URLSearchParams({ fieldSelector: selector }), { kind });
       let calls = 0;
       const decode = ({ value }: StoredEntry) => {
         calls += 1;

@@ -22,7 +22,10 @@ export interface Selection {
   matches(entry: StoredEntry, decode: (entry: StoredEntry) => JsonObject): boolean;
 }
 
-export function parseSelection(query: URLSearchParams, { isHidden, kind }: ResourceContext): Selection {
+export function parseSelection(
+  query: URLSearchParams,
+  { isHidden, kind }: Pick<ResourceContext, 'isHidden' | 'kind'>,
+): Selection {
   const labels = parseLabelSelector(query.get('labelSelector') ?? '');
   const fields = parseFieldSelector(query.get('fieldSelector') ?? '');
   checkFieldSelector(fields, kind.served);

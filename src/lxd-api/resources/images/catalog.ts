@@ -6,7 +6,7 @@ import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
 import { compareText } from '../../../base/compare-text.ts';
 import { asObject, isJsonObject, parseJson } from '../../../base/json-object.ts';
 import type { LxdConfigMap } from '../../../lxd/lxd-objects.ts';
-import { goZeroTime } from '../../../lxd/views/instance-view.ts';
+import { toGoTime, goZeroTime } from '../../../lxd/views/go-time.ts';
 import { confineError } from '../../../base/confine-error.ts';
 
 /*
@@ -95,7 +95,7 @@ function viewWritable({ primary }: CatalogEntry) {
     auto_update: primary.spec.autoUpdate ?? false,
     properties,
     public: mark === 'true',
-    expires_at: expiresAt ?? primary.spec.expiresAt ?? goZeroTime,
+    expires_at: toGoTime(expiresAt ?? primary.spec.expiresAt),
     profiles: ['default'],
   };
 }
@@ -114,7 +114,7 @@ export function viewImage(entry: CatalogEntry) {
     fingerprint,
     size: status?.sizeBytes ?? 0,
     type: imageType(primary),
-    created_at: status?.createdAt ?? metadata.creationTimestamp ?? goZeroTime,
+    created_at: toGoTime(status?.createdAt ?? metadata.creationTimestamp),
     last_used_at: goZeroTime,
     uploaded_at: metadata.creationTimestamp ?? goZeroTime,
     project: metadata.namespace,

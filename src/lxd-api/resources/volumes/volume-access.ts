@@ -6,7 +6,7 @@ import type { StorageVolume } from '../../../api/generated/storage-volume.ts';
 import { transferLabel } from '../../../api/link/replica.ts';
 import { nameInPool } from '../../../api/storage/name-in-pool.ts';
 import { selectSnapshots, shortNameOf, isLxdBackup } from '../../../api/storage/snapshot-names.ts';
-import { asObject, parseJson, valueAt } from '../../../base/json-object.ts';
+import { asText, asObject, parseJson, valueAt } from '../../../base/json-object.ts';
 import type { LxdConfigMap } from '../../../lxd/lxd-objects.ts';
 import { toLxdConfig } from '../../../lxd/views/config-view.ts';
 import { shortHashOfField, readVerbatimValues } from '../../../lxd/views/spellings.ts';
@@ -16,6 +16,7 @@ import { pathOf } from '../../collection.ts';
 import { getObject, listObjects } from '../../objects.ts';
 import { LxdError, notFound } from '../../reply.ts';
 import { usedByOf, type UsedByEntry } from '../users.ts';
+import { toGoTime } from '../../../lxd/views/go-time.ts';
 
 export const volumePath = '/storage-pools/:pool/volumes/custom/:name';
 
@@ -93,7 +94,7 @@ export function viewSnapshot(volume: StorageVolume, snapshot: Snapshot) {
     name: `${nameInPool(volume)}/${shortNameOf(snapshot)}`,
     description,
     config: toLxdConfig(volumeRules, { ...volume, spec: { ...volume.spec, config } }),
-    expires_at: guard === shortHashOfField(expiresAt) ? String(written) : expiresAt,
-    created_at: snapshot.status?.takenAt ?? snapshot.metadata.creationTimestamp,
+    expires_at: toGoTime(guard === shortHashOfField(expiresAt) ? asText(written) : expiresAt),
+    created_at: toGoTime(snapshot.status?.takenAt ?? snapshot.metadata.creationTimestamp),
   };
 }

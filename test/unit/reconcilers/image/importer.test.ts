@@ -34,6 +34,7 @@ describe('reconcilers/image/importer', () => {
       status: { importer: 'a' },
       want: undefined,
     },
+    { name: "chooses none outside the Restriction's groups", online: ['outside'], want: undefined },
     { name: 'waits while nobody is online', online: [], want: undefined },
   ];
   for (const { name, source = remote, status = {}, online = ['a'], want } of cases) {
@@ -41,6 +42,7 @@ describe('reconcilers/image/importer', () => {
       const image = buildImage('debian', { spec: { source }, status: { ...status } });
       await runStep(chooseImportMemberStep, image, {
         listOnlineMembers: () => online,
+        isMemberAllowed: (member) => member !== 'outside',
         memberOfSnapshot: (snapshot) => (snapshot === 'web.taken' ? 'c' : undefined),
       });
       assert.equal(image.status.importer, want);
