@@ -12,6 +12,7 @@ import { gatherStandbyFacts } from './healing/standby.ts';
 import { createKeyedController } from './keyed-controller.ts';
 import { createBootOrderLookups } from './views/maintenance-view.ts';
 import type { ClusterView } from './views/cluster-view.ts';
+import { runForEach } from '../base/run-for-each.ts';
 
 const recheckMs = 250;
 /** Bounds a pass, so that progress is reported, and a cancellation is seen, while thousands of instances are written. */
@@ -66,7 +67,7 @@ export function createShutdownController(
       });
       await Promise.all(hold.slice(0, maxWrites).map((instance) => mark(instance, true, signal)));
       // Release the instances one at a time, so that a member never sees one released before another that boots earlier.
-      for (const instance of release.slice(0, maxWrites)) await mark(instance, null, signal);
+      await runForEach(release.slice(0, maxWrites), (instance) => mark(instance, null, signal), signal);
       const draft = { ...stored, status: { ...stored.status, shutdown: status } };
       const written = await commitDraft(clusterApi, { resource, stored, draft }, signal);
       // Clear the ended request. A manifest that is saved now, and applied after a later shutdown, would otherwise start another.

@@ -56,7 +56,8 @@ export function createExportImport(deps: ExportImportDeps): readonly StreamedSub
     async handle(asked) {
       const { namespace = '', object, connectAsUser, stopping: lasting } = asked;
       // An export writes only its temporary snapshots, which are Muster's own as those of an Operation are.
-      const extra = { [name === 'export' ? operationUserExtraKey : relayUserExtraKey]: ['true'] };
+      const extra =
+        name === 'export' ? { [operationUserExtraKey]: ['true'] } : { [relayUserExtraKey]: ['import'] };
       const connectInside = () => connectAsUser(extra);
       const endpoint = { server: `https://${deps.memberName}`, caPem: '', connectInside };
       const clusterApi = createClusterApi(endpoint);

@@ -195,6 +195,7 @@ describe('cluster: Operations', function () {
       await cluster().kubectl(['create', 'rolebinding', name, `--role=${name}`, `--user=${user.user}`]);
     };
     await grant('create,delete,patch', 'instances,snapshots');
+    await grant('get', 'images/content,snapshots/content');
     for (const line of ['restore web good', 'restart web -f', 'copy web local']) {
       const { code, stderr } = await as(line);
       assert.equal(code, 0, stderr);

@@ -144,7 +144,7 @@ describe('cluster: Secrets and ConfigMaps in containers', function () {
 
   it('refuses a copy to a user who may not read the Secret', async () => {
     await cluster().kubectl(
-      'create role copier --verb=* --resource=instances.muster.dev,operations.muster.dev,snapshots.muster.dev,configmaps'.split(
+      'create role copier --verb=* --resource=instances.muster.dev,operations.muster.dev,snapshots.muster.dev,snapshots.muster.dev/content,images.muster.dev/content,configmaps'.split(
         ' ',
       ),
     );

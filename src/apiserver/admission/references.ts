@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { secrets } from '../../api/builtin.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import {
+  images,
   instances,
   instanceSets,
   operations,
@@ -22,6 +23,7 @@ import { findUncoveredPermissions } from '../authz/find-uncovered-permissions.ts
 import { forbiddenWrite } from '../registry/refusals.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { viewStore, type StoreView } from './store-view.ts';
+import { relayUserExtraKey } from '../../api/access/relay.ts';
 
 const kindsWithProfiles = [instances.kind, instanceSets.kind];
 const kindsWithInputs = [...kindsWithProfiles, profiles.kind];
@@ -43,7 +45,7 @@ export const admitReferences: AdmissionRule = (request, deps) => {
       : listReferenceUses(of as KubernetesObject, (name) => view.get(profiles, { ...place, name })); // validated before admission
   const known = new Set(list(stored ?? findOperatedInstance(request, view)).map(identify));
   for (const use of list(object))
-    if (!known.has(identify(use)) && !isGivenWithLink(user, use)) checkUse(request, deps, use);
+    if (!known.has(identify(use)) && !hasContent(user, use)) checkUse(request, deps, use);
   return undefined;
 };
 
@@ -57,9 +59,13 @@ function findOperatedInstance(
   return of.kind === instances.kind ? view.get(instances, { ...place, name: of.name }) : undefined;
 }
 
-/** A Transfer or a link that may create instances can fetch any disk of the namespace, but has no rule for content. */
-function isGivenWithLink({ name }: User, { right }: ReferenceUse): boolean {
-  return right === 'content' && (name === transferUser || linkOfUser(name) !== undefined);
+/** Whether the writer has the content without a rule for it. */
+function hasContent({ extra, name }: User, { kind, right }: ReferenceUse): boolean {
+  if (right !== 'content') return false;
+  // An import names only the Images that it has uploaded.
+  if (kind === images.kind && extra?.[relayUserExtraKey]?.includes('import') === true) return true;
+  // A Transfer or a link that may create instances can fetch any disk of the namespace.
+  return name === transferUser || linkOfUser(name) !== undefined;
 }
 
 function checkUse(

@@ -13,19 +13,26 @@ import {
   type StoredObject,
 } from './update-stored-object.ts';
 import type { ControllerContext } from './controller-context.ts';
+import { runForEach } from '../../base/run-for-each.ts';
 
 /** Deletes objects whose owners are all gone, and releases owners that wait for their dependents. */
 export async function collectGarbage(context: ControllerContext): Promise<void> {
   const { index } = context;
   const find = createFinder(context);
-  for (const key of [...index.waiting]) {
-    const owner = find(key);
-    if (owner !== undefined) await settleOwner(context, owner, find);
-  }
-  for (const key of [...index.suspects]) {
-    // Read each object just before handling it, because handling one may change the next.
-    const suspect = find(key);
-    if (suspect !== undefined) await settleDependent(context, suspect);
+  // Each object is read just before it is handled, because handling one may change the next.
+  const settle = (keys: Iterable<string>, one: (found: StoredObject) => Promise<void>): Promise<void> =>
+    runForEach(
+      [...keys],
+      async (key) => {
+        const found = find(key);
+        if (found !== undefined) await one(found);
+      },
+      context.signal,
+    );
+  try {
+    await settle(index.waiting, (owner) => settleOwner(context, owner, find));
+  } finally {
+    await settle(index.suspects, (suspect) => settleDependent(context, suspect));
   }
 }
 

@@ -12,16 +12,19 @@ import {
   type StoredObject,
 } from './update-stored-object.ts';
 import type { ControllerContext } from './controller-context.ts';
+import type { StoredEntry } from '../../consensus/store/store.ts';
+import { runForEach } from '../../base/run-for-each.ts';
 
 /** Deletes the content of terminating namespaces, and then the namespaces. */
 export async function finalizeTerminatingNamespaces(context: ControllerContext): Promise<void> {
   const kind = context.registry.find('', 'v1', 'namespaces');
   if (kind === undefined) return;
-  for (const entry of context.store.range(namespacePrefix).entries) {
+  const finalize = async (entry: StoredEntry): Promise<void> => {
     const object = kind.codec.decode(entry);
     if (metadataOf(object).deletionTimestamp !== undefined)
       await emptyNamespace(context, { kind, entry, object });
-  }
+  };
+  await runForEach(context.store.range(namespacePrefix).entries, finalize, context.signal);
 }
 
 async function emptyNamespace(context: ControllerContext, stored: StoredObject): Promise<void> {

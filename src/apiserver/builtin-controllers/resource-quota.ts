@@ -4,6 +4,7 @@ import { encodeJson } from '../schema/encode-json.ts';
 import { valueAt } from '../../base/json-object.ts';
 import { buildStatus, type Quota, readUse } from '../quota/quotas.ts';
 import type { ControllerContext } from './controller-context.ts';
+import { confineError } from '../../base/confine-error.ts';
 
 /**
  * Writes that add usage update the quota's status themselves. This pass catches deletions and the usage that hosts report.
@@ -12,7 +13,11 @@ export async function recountQuotaUsage(context: ControllerContext): Promise<voi
   const { quotas, term, signal } = context;
   for (const quota of [...quotas.list()]) {
     const { entry, object, limits, namespace } = quota;
-    const uses = new Map(limits.map((limit) => [limit, readUse(limit.measure, namespace, quotas.usage)]));
+    const uses = confineError(
+      entry.key,
+      () => new Map(limits.map((limit) => [limit, readUse(limit.measure, namespace, quotas.usage)])),
+    );
+    if (uses === undefined) continue;
     const status = buildStatus(limits, (limit) => roundUse(quota, limit, uses.get(limit) ?? 0));
     if (isDeepStrictEqual(status, object['status'])) continue;
     const value = Buffer.from(encodeJson({ ...object, status }));

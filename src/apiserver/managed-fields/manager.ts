@@ -2,6 +2,7 @@ import { compareText } from '../../base/compare-text.ts';
 import { type JsonObject, asText, isJsonObject } from '../../base/json-object.ts';
 import type { FieldSet } from './sets/field-set.ts';
 import { encodeFields, parseFields } from './sets/fields-v1.ts';
+import { toGoTime } from '../../api/formats/go-time.ts';
 
 /** One entry of managedFields: a manager, its operation and its fields. */
 export interface Manager {
@@ -65,7 +66,11 @@ function decodeManager(entry: unknown): Manager | undefined {
 }
 
 function isTimestamp(value: unknown): value is string {
-  return typeof value === 'string' && /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z$/u.test(value);
+  return (
+    typeof value === 'string' &&
+    /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z$/u.test(value) &&
+    toGoTime(value) === value
+  );
 }
 
 /** Sorted as in Kubernetes: Apply managers first, then by time. */

@@ -106,7 +106,7 @@ function buildResourceKind(served: ServedKind, storedApiVersion: string): Resour
   const apiVersion = apiVersionOf(served);
   const schema = compileKindSchema(served);
   const source = sourceOf(served);
-  const { storedAs, view } = served;
+  const { repair, storedAs = repair && { fromStored: repair }, view } = served;
   const form = view === undefined ? storedAs : { fromStored: (stored: JsonObject) => showView(view, stored) };
   return {
     served,

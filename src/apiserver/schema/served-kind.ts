@@ -46,6 +46,8 @@ export interface ServedKind {
   readonly validateMore?: (object: JsonObject, stored: JsonObject | undefined) => Iterable<StatusCause>;
   /** Transforms an object before validation, such as by merging a Secret's stringData. */
   readonly prepare?: (object: JsonObject, stored: JsonObject | undefined) => JsonObject;
+  /** Corrects a stored object when it is read. Must return the same object if it changes nothing. */
+  readonly repair?: (stored: JsonObject) => JsonObject;
   /** Set if the objects are stored as another kind, in another form. */
   readonly storedAs?: StoredForm;
   /** Set if the kind is a read-only view of another kind. */

@@ -15,6 +15,7 @@ import type { Controller, ControllerTools } from '../controller.ts';
 import { createKeyedController } from '../keyed-controller.ts';
 import { listWorkloads, gatherHealingInputs } from '../views/failure-view.ts';
 import type { ClusterView } from '../views/cluster-view.ts';
+import { runForEach } from '../../base/run-for-each.ts';
 
 type Subject = Workload['object'];
 
@@ -39,7 +40,7 @@ export function createSurvivalController(clusterView: ClusterView, tools: Contro
     const verdicts = await evaluateSurvival(listWorkloads(clusterView), deps, () => clock.sleep(1, signal));
     last.tookMs = clock.monotonicMs() - startMs;
     const byObject = new Map([...verdicts].map(([{ object }, verdict]) => [object, verdict]));
-    for (const subject of subjects) await report(tools, subject, byObject.get(subject), signal);
+    await runForEach(subjects, (subject) => report(tools, subject, byObject.get(subject), signal), signal);
     return { recheckMs: resyncMs };
   }
 

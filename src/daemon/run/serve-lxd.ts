@@ -155,7 +155,7 @@ function describeCaller({ apiServer, store }: ServeLxdDeps, exchange: Exchange, 
     address: exchange.log.address,
     connect: () =>
       apiServer.connectInside(
-        { ...user, extra: { ...user.extra, [relayUserExtraKey]: ['true'] } },
+        { ...user, extra: { ...user.extra, [relayUserExtraKey]: ['lxd-api'] } },
         exchange.log.address,
       ),
     readCertificate: () => readPeerCertificate(connectionOf(exchange.request))?.toString(),

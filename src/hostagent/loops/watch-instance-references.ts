@@ -4,7 +4,7 @@ import type { Instance, InstanceDevice } from '../../api/generated/instance.ts';
 import { expandInstance } from '../../api/instance/expand-instance.ts';
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { isVolumeLeavingMember } from '../../api/placement/move.ts';
-import { keyInNamespaceOf, keyOf } from '../../api/resource.ts';
+import { keyInNamespaceOf } from '../../api/resource.ts';
 import type { Informer, InformerChange } from '../../runtime/informer.ts';
 import { listKeysWhere, mergeKeys, relatedKeys, type KeyStream } from '../../runtime/key-stream.ts';
 import { oldAndNewObjects, affectsDependents, hasSpecChanged } from '../../runtime/what-changed.ts';

@@ -55,6 +55,7 @@ import {
   checkRestriction,
 } from './project-config.ts';
 import { waitForSharedCopies } from './sharing.ts';
+import { confineError } from '../../base/confine-error.ts';
 
 const path = '/projects/:name';
 /** The ResourceQuota that holds a project's `limits.*`. Other quotas apply too, and are left alone. */
@@ -160,7 +161,12 @@ async function listProjects(call: Call): Promise<Reply> {
   if (call.recursion === 0 && !call.query.has('filter'))
     return syncResponse(shown.map(({ metadata }) => locate(metadata)));
   const views = [];
-  for (const namespace of shown) views.push(await viewProject(call, await readProject(call, namespace)));
+  for (const namespace of shown) {
+    const project = await readProject(call, namespace);
+    const view = confineError(namespace, () => toLxdProject(project));
+    if (view !== undefined)
+      views.push({ ...view, used_by: await listContents(within(call, namespace), namespace) });
+  }
   return replyWithList(call, views, locate);
 }
 

@@ -6,7 +6,7 @@ import { resourcePath, type Resource } from '../../api/resource.ts';
 import { withQuery } from '../../runtime/request.ts';
 import { sendStreamingRequest } from '../../runtime/send-streaming-request.ts';
 import type { Call, StartOperationOptions, Route } from '../call.ts';
-import { toGoTime } from '../../lxd/views/go-time.ts';
+import { toGoTime } from '../../api/formats/go-time.ts';
 import { replyWithList } from '../collection.ts';
 import { checkName, listObjects } from '../objects.ts';
 import { LxdError, notFound, notSupported, syncResponse, type Reply } from '../reply.ts';

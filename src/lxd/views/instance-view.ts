@@ -15,7 +15,7 @@ import type { LxdDevices, LxdConfigMap } from '../lxd-objects.ts';
 import type { ConfigRules } from '../translate-config.ts';
 import { toLxdConfig } from './config-view.ts';
 import { toLxdDevices, type DeviceViewOptions } from './device-view.ts';
-import { goZeroTime, toGoTime } from './go-time.ts';
+import { goZeroTime, toGoTime } from '../../api/formats/go-time.ts';
 
 /** What instances refer to, by `namespace/name`. */
 export interface ReferencedObjects extends ViewContext {

@@ -106,4 +106,31 @@ describe('apiserver events', function () {
     assert.deepEqual(rows(table), rows(await run('get events')));
     assert.match(await run('events --for instance/web'), /Stopped/u);
   });
+
+  it('are listed by kubectl although one has times that Go cannot read', async () => {
+    const time = '2999-01-01t00:00:00z';
+    const managedFields = [
+      {
+        manager: 'a',
+        operation: 'Update',
+        apiVersion: 'v1',
+        time: '2024-99-99T00:00:00Z',
+        fieldsType: 'FieldsV1',
+        fieldsV1: { 'f:note': {} },
+      },
+    ];
+    const event = {
+      metadata: { name: 'odd', managedFields },
+      involvedObject: subject,
+      reason: 'Odd',
+      firstTimestamp: time,
+      lastTimestamp: '2999-06-30T23:59:60Z',
+    };
+    assert.equal((await api.send('POST', old, event)).code, 201);
+    const { stdout, stderr } = await createKubectl(directory, server.url, server.adminTls).run([
+      'events',
+      '-A',
+    ]);
+    assert.match(stdout, / Odd /, stderr);
+  });
 });

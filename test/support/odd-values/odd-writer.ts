@@ -74,7 +74,7 @@ export class OddWriter {
     const write = async (round: number, send: (metadata: JsonObject) => Promise<TestResponse>) => {
       let rest = marks.map((mark, at) => ({
         ...mark,
-        value: mark.values[(round + offsets[at]) % mark.values.length],
+        value: mark.values[(round + (offsets.at(at) ?? 0)) % mark.values.length],
       }));
       while (rest.length > 0) {
         const parts = Object.entries(Object.groupBy(rest, ({ part }) => part));

@@ -1,5 +1,5 @@
 // What the schemas do not say about the kinds that a tenant may write.
-import { valueAt, type JsonObject } from '../../../src/base/json-object.ts';
+import { asText, valueAt, type JsonObject } from '../../../src/base/json-object.ts';
 import { oddDocuments } from './odd-values.ts';
 import type { Field } from './vary-field.ts';
 
@@ -147,6 +147,6 @@ export function findExamples(
     [/^Snapshot\.settings$/, oddDocuments],
   ];
   const target = valueAt(schema, ['x-muster-ref', 'kind']);
-  const named = target === undefined ? undefined : [names[[target].flat().join()] ?? 'base'];
+  const named = target === undefined ? undefined : [names[asText(target)] ?? 'base'];
   return rows.find(([pattern]) => pattern.test(name))?.[1] ?? named;
 }

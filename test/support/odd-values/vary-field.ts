@@ -1,6 +1,6 @@
 // Builds specs in which one field has an unusual value, and the fields around it what that one needs.
 import type { OpenApiSchema } from '../../../src/apiserver/schema/open-api-schema.ts';
-import { asObject, isJsonObject } from '../../../src/base/json-object.ts';
+import { ownProperty, asObject, isJsonObject } from '../../../src/base/json-object.ts';
 import { listOddValues } from './odd-values.ts';
 
 export interface Field {
@@ -38,7 +38,7 @@ export function varyField(
   choices: Choices,
 ): unknown {
   if (rest.length === 0) return value;
-  const [step, ...below] = rest;
+  const [step = '', ...below] = rest;
   const vary = (inner: OpenApiSchema, former: unknown) =>
     varyField({ path: [...path, step], schema: inner }, former, { rest: below, value }, choices);
   const entry = findEntrySchema(schema);
@@ -60,7 +60,8 @@ export function varyField(
   const types =
     schema.properties?.['type']?.enum?.filter((type) => step.startsWith(String(type).split('-')[0])) ?? [];
   const type = types.length > 0 && { type: pick(types, choices.random) };
-  return { ...others, ...type, [step]: vary(schema.properties?.[step] ?? {}, others[step]) };
+  const inner = ownProperty(schema.properties ?? {}, step) ?? {};
+  return { ...others, ...type, [step]: vary(inner, others[step]) };
 }
 
 function fillObject({ path, schema }: Field, base: unknown, choices: Choices, noise: number) {

@@ -5,6 +5,7 @@ import { builtInKind } from './built-in-kind.ts';
 import { checkEvent } from './check-event.ts';
 import { withMicroTimes, withMicroTimesIn } from './micro-time.ts';
 import { asAtomic, field, resourceSchema } from './schema-parts.ts';
+import { withReadableEventTimes } from './readable-event-times.ts';
 
 const objectReference = asAtomic(
   field.object('A reference to an object.', {
@@ -60,6 +61,7 @@ export const eventKind = builtInKind({
     // New-style recorders omit the deprecated `source`, but readers expect it.
     return timed['source'] === null || timed['source'] === undefined ? { ...timed, source: {} } : timed;
   },
+  repair: withReadableEventTimes,
   validateMore: checkEvent,
 });
 
@@ -95,7 +97,10 @@ export const newEventKind = builtInKind({
       ...withoutDerivedTime(rename(event, storedNames)),
     }),
     fromStored: (event) =>
-      rename({ ...event, eventTime: event['eventTime'] ?? deriveTime(event) }, shownNames),
+      rename(
+        withReadableEventTimes({ ...event, eventTime: event['eventTime'] ?? deriveTime(event) }),
+        shownNames,
+      ),
   },
   prepare: withExactTimes,
   *validateMore(event, stored) {

@@ -6,7 +6,7 @@ import { exportedAnnotation } from '../../../api/storage/snapshot-content.ts';
 import { compareText } from '../../../base/compare-text.ts';
 import { asObject, isJsonObject, parseJson } from '../../../base/json-object.ts';
 import type { LxdConfigMap } from '../../../lxd/lxd-objects.ts';
-import { toGoTime, goZeroTime } from '../../../lxd/views/go-time.ts';
+import { toGoTime, goZeroTime } from '../../../api/formats/go-time.ts';
 import { confineError } from '../../../base/confine-error.ts';
 
 /*

@@ -16,7 +16,7 @@ import { pathOf } from '../../collection.ts';
 import { getObject, listObjects } from '../../objects.ts';
 import { LxdError, notFound } from '../../reply.ts';
 import { usedByOf, type UsedByEntry } from '../users.ts';
-import { toGoTime } from '../../../lxd/views/go-time.ts';
+import { toGoTime } from '../../../api/formats/go-time.ts';
 
 export const volumePath = '/storage-pools/:pool/volumes/custom/:name';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { goZeroTime, toGoTime } from '../../../src/lxd/views/go-time.ts';
+import { goZeroTime, toGoTime } from '../../../src/api/formats/go-time.ts';
 
-describe('lxd/views/go-time', () => {
+describe('api/formats/go-time', () => {
   const cases = [
     [undefined, goZeroTime],
     ['2030-01-02T03:04:05.5+02:00', '2030-01-02T03:04:05.5+02:00'],
