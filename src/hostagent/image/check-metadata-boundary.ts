@@ -13,7 +13,7 @@ const blockBytes = 512;
 const recordBytes = 20 * blockBytes;
 
 // $1 is the file, and the other arguments decompress it. A decompressor's warning, as about bytes after its stream, counts as content.
-const script = `
+const script = `#!/bin/bash
 file=$1; shift
 case $(tar --list --file="$file" | grep -m 1 -o -E '^([.]/)*rootfs(/|[.]img$|$)') in
   *.img) echo virtual-machine; exit ;;

@@ -146,6 +146,7 @@ describe('hostagent/strays: orphaned instances on an intermittently available di
         networks: cacheOf<never>(() => undefined),
         ports: cacheOf<never>(() => undefined),
         namespaces: cacheOf<never>(() => undefined),
+        restrictions: cacheOf<never>(() => undefined),
         clusters: cacheOf<never>(() => undefined),
       },
     });
