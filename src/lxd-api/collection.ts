@@ -8,7 +8,8 @@ import { stringifyWithLxdNames, syncResponse, type Reply } from './reply.ts';
 /** Returns `/1.0/SEGMENTS`, with `?project=` unless that is the default one. */
 export function pathOf(segments: readonly string[], project = defaultNamespace): string {
   const query = project === defaultNamespace ? '' : `?project=${encodeURIComponent(toLxdName(project))}`;
-  return `/1.0/${segments.map((one) => encodeURIComponent(toLxdName(one))).join('/')}${query}`;
+  // A reference can be any text, and half of a surrogate pair cannot be encoded.
+  return `/1.0/${segments.map((one) => encodeURIComponent(toLxdName(one).toWellFormed())).join('/')}${query}`;
 }
 
 /** Replies with the objects that pass `?filter=`, or without `?recursion=` with their paths. */

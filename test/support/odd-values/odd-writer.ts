@@ -3,7 +3,7 @@ import { createOfflineValidator } from '../../../src/apiserver/create-offline-va
 import type { OpenApiSchema } from '../../../src/apiserver/schema/open-api-schema.ts';
 import type { ServedKind } from '../../../src/apiserver/schema/served-kind.ts';
 import { musterApiVersion } from '../../../src/api/meta.ts';
-import { omitUndefined, type JsonObject } from '../../../src/base/json-object.ts';
+import { asObject, omitUndefined, type JsonObject } from '../../../src/base/json-object.ts';
 import type { TestResponse } from '../apiserver/api-client.ts';
 import type { Tenant } from '../apiserver/tenant.ts';
 import { readDefinitions } from '../kinds.ts';
@@ -31,6 +31,7 @@ interface Stored {
 }
 
 const batchSize = 16;
+const fieldsPerObject = 5;
 const maxDrafts = 600;
 const maxRequests = 40;
 
@@ -40,6 +41,7 @@ export class OddWriter {
   readonly refused = new Map<string, string>();
   readonly #validate = createOfflineValidator(readDefinitions().map(({ crd }) => crd));
   readonly #stored: Stored[] = [];
+  readonly #shared: { readonly kind: ServedKind; readonly path: string; readonly slots: Set<string> }[] = [];
   readonly #tenant: Tenant;
   readonly #site: Site;
   readonly #random: () => number;
@@ -50,7 +52,7 @@ export class OddWriter {
     this.#random = random;
   }
 
-  /** Creates an object for each field, or for each value if the field has a format or is a document. */
+  /** Stores one value of each field, or all values if the field has a format or is a document. */
   async storeFields(kind: ServedKind): Promise<void> {
     for (const field of listFields(readSpecSchema(kind))) {
       const name = nameField(kind, field);
@@ -71,11 +73,13 @@ export class OddWriter {
     const accepted = new Set<string>();
     const offsets = marks.map(({ values }) => Math.floor(this.#random() * values.length));
     const count = Math.max(0, ...marks.map(({ values }) => values.length));
+    const forbidden = new Set<string>();
     const write = async (round: number, send: (metadata: JsonObject) => Promise<TestResponse>) => {
       let rest = marks.map((mark, at) => ({
         ...mark,
         value: mark.values[(round + (offsets.at(at) ?? 0)) % mark.values.length],
       }));
+      rest = rest.filter(({ key }) => !forbidden.has(key));
       while (rest.length > 0) {
         const parts = Object.entries(Object.groupBy(rest, ({ part }) => part));
         const { code, text } = await send(
@@ -85,6 +89,8 @@ export class OddWriter {
         );
         if (code < 300) return rest;
         const others = rest.filter(({ key }) => !new RegExp(`${key}(?![\\w-])`).test(text));
+        if (code === 403 && others.length < rest.length)
+          for (const { key } of rest.filter((mark) => !others.includes(mark))) forbidden.add(key);
         rest = others.length < rest.length ? others : [];
       }
       return [];
@@ -100,6 +106,9 @@ export class OddWriter {
       const change = () => write(round + 7, (metadata) => this.#send('PATCH', path, { metadata }));
       if (written.length > 0) this.#stored.push({ path, change });
     }
+    // A refusal that names no mark has cost the others their turn.
+    for (const mark of marks.length > 1 ? marks : [])
+      if (!accepted.has(mark.key) && (await this.storeMarks(kind, [mark])).size > 0) accepted.add(mark.key);
     return accepted;
   }
 
@@ -118,6 +127,7 @@ export class OddWriter {
     for (const object of this.#listDrafts(kind, field, value, last).take(
       value === undefined ? maxRequests : 4,
     )) {
+      if (await this.#addToEarlier(kind, field, object.spec)) return undefined;
       const { code, text } = await this.#send('POST', collection, object);
       last.refusal = `${text} ${JSON.stringify(object.spec)}`;
       if (code >= 300) continue;
@@ -126,10 +136,25 @@ export class OddWriter {
         for (const { spec } of this.#listDrafts(kind, field, undefined, last).take(1))
           await this.#send('PATCH', path, [{ op: 'replace', path: '/spec', value: spec }]);
       };
+      const slots = new Set([pickPart(field, object.spec).slot]);
       this.#stored.push({ path, change });
+      this.#shared.push({ kind, path, slots });
       return undefined;
     }
     return last.refusal;
+  }
+
+  /** Puts the field into an object that has others, if that accepts it. The test's time grows with the number of objects. */
+  async #addToEarlier(kind: ServedKind, field: Field, draft: unknown): Promise<boolean> {
+    if (!['Instance', 'Profile'].includes(kind.kind)) return false;
+    const { slot, part } = pickPart(field, draft);
+    const earlier = this.#shared.findLast(
+      (one) => one.kind === kind && one.slots.size < fieldsPerObject && !one.slots.has(slot),
+    );
+    if (earlier === undefined || (await this.#send('PATCH', earlier.path, { spec: part })).code >= 300)
+      return false;
+    earlier.slots.add(slot);
+    return true;
   }
 
   /** Yields objects that the schema accepts. Later ones differ more from the kind's ordinary spec. */
@@ -184,6 +209,16 @@ export class OddWriter {
 async function inBatches(all: readonly Stored[], write: (one: Stored) => Promise<unknown>): Promise<void> {
   for (let start = 0; start < all.length; start += batchSize)
     await Promise.all(all.slice(start, start + batchSize).map(write));
+}
+
+/** Returns the top-level field of the spec that has the varied one, and a name for its place. Each device has its own. */
+function pickPart(
+  { path: [top = ''] }: Field,
+  spec: unknown,
+): { readonly slot: string; readonly part: JsonObject } {
+  const value = asObject(spec)[top];
+  const slot = top === 'devices' ? `devices.${Object.keys(asObject(value)).join()}` : top;
+  return { slot, part: { [top]: value } };
 }
 
 function nameField({ kind }: ServedKind, { path }: Field): string {

@@ -33,7 +33,7 @@ export function listBaseSpecs(
     StorageVolume: { pool: 'local' },
     Snapshot: { of },
     PlacementGroup: { policy: 'spread', rigor: 'permissive' },
-    DisruptionBudget: { selector: {}, maxUnavailable: 1 },
+    DisruptionBudget: { selector: { matchLabels: { app: 'none' } }, maxUnavailable: 1 },
     NetworkACL: {},
     NetworkAddressSet: {},
     NetworkForward: { network: 'musterbr0', listenAddress: '192.0.2.1', targets: [{ instance: 'base' }] },

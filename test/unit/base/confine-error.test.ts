@@ -11,6 +11,7 @@ import { listInstances } from '../../../src/lxd-api/instances/read-instances.ts'
 import { confineField } from '../../../web/model/confine-field.ts';
 import { selectObjects } from '../../../web/model/rows.ts';
 import { buildInstance } from '../../support/build-objects.ts';
+import { pathOf } from '../../../src/lxd-api/collection.ts';
 
 const broken: Instance = {
   ...buildInstance('broken', { spec: { devices: { a: null as never } } }),
@@ -48,6 +49,10 @@ describe('an object that cannot be read', () => {
       const reply = JSON.stringify(await listInstances(call as unknown as Call));
       assert.match(reply, /its settings cannot be shown.*"name":"broken".*"name":"sound"/);
     });
+
+  it("has a path in LXD's API, whatever it names", () => {
+    assert.equal(pathOf(['storage-pools', '\ud800']), '/1.0/storage-pools/%EF%BF%BD');
+  });
 
   it("has a marked cell in muster's tables", () => {
     assert.equal(formatObjects(all, [{ title: 'NAME', cell: readName }], 'csv'), '<error>\nsound\n');
