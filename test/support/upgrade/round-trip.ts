@@ -18,6 +18,7 @@ import { eventually } from '../eventually.ts';
 import { applyImage } from '../workloads/instances.ts';
 import { bootMs, importMachineImage } from '../workloads/machines.ts';
 import { readWork, storeWork, type Muster } from './stored-work.ts';
+import { useUnsafeDefaults } from './unsafe-defaults.ts';
 
 interface Release {
   readonly version: string;
@@ -69,6 +70,7 @@ export function testRoundTrip({ name, isWhole }: RoundTripOptions): void {
     const options = { env: cluster().kubectlEnv, input: '', timeoutMs: bootMs };
     return runCommand(program, [...first, ...line.split(' '), ...more], options);
   };
+  const unsafe = useUnsafeDefaults(cluster, muster, () => previous.version === current.version);
   const readStatus = async () => (await cluster().get(clusters, 'cluster')).status;
   const readUntil = () =>
     eventually(
@@ -119,12 +121,20 @@ export function testRoundTrip({ name, isWhole }: RoundTripOptions): void {
     for (const guest of guests)
       await eventually(guest, bootMs, () => muster(`exec ${guest} -- sh -c`, 'echo running >/dev/mark'));
     await work('before', newest - 1);
+    await unsafe.create();
   });
 
-  it('holds the feature level for a week after the upgrade', async () => {
+  it('closes a published port and a formerly privileged container, and keeps a backup without a key running', async () => {
     await install(current, 3);
     if (isWhole) await work('mixed', newest - 1);
     await install(current, 1, 2);
+    await unsafe.closeAfterUpgrade();
+  });
+
+  it('does not finish until that backup has a key, and still restores its earlier runs', () =>
+    unsafe.chooseKey());
+
+  it('holds the feature level for a week after the upgrade', async () => {
     firstUntil = await readUntil();
     assert.equal(Math.round((Date.parse(firstUntil) - Date.now()) / 3_600_000), 168);
     for (const command of ['cluster list', 'doctor']) {
@@ -159,6 +169,7 @@ export function testRoundTrip({ name, isWhole }: RoundTripOptions): void {
     if (isWhole) await work('returning', newest - 1);
     await install(previous, 1, 3);
     await work('returned', newest - 1);
+    await unsafe.checkAfterDowngrade();
     // No leader may raise the level and report a hold of that level at once.
     const raise = JSON.stringify({ status: { featureLevel: newest, upgradeHold: { level: newest } } });
     await assert.rejects(
@@ -180,6 +191,7 @@ export function testRoundTrip({ name, isWhole }: RoundTripOptions): void {
     assert.equal((await readStatus())?.upgradeHold, undefined);
     await (isWhole ? work('finished', newest) : readWork(muster, cluster().directory, 'returned'));
     await expectUndisturbed(newest);
+    await unsafe.checkAfterFinish();
     const [program, ...first] = previous.musterd;
     if (previous.version !== current.version)
       await assert.rejects(
