@@ -22,6 +22,7 @@ import {
 import { ownerOfVolume } from '../../shared/instance-names.ts';
 import { InstanceStartLock } from '../../instance/start/instance-start-lock.ts';
 import { copyFromRemoteSnapshot } from '../../instance/disk/copy-remote.ts';
+import { createWhole } from '../../instance/disk/create-whole.ts';
 import {
   creatingDiskMessage,
   type DiskOrigin,
@@ -260,7 +261,9 @@ export function createInstanceDisks({
         }
         const wanted = { name: volume, from: origin, ...shape };
         await withSpace(place, { ...shape, volume }, signal, () =>
-          place.driver.apply(place.pool, { action: 'createVolume', volume: wanted }, signal, report),
+          createWhole(wanted, (one) =>
+            place.driver.apply(place.pool, { action: 'createVolume', volume: one }, signal, report),
+          ),
         );
       });
     },
