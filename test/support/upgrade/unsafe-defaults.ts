@@ -85,6 +85,8 @@ export function useUnsafeDefaults(cluster: () => TestCluster, muster: Muster, is
 
     async checkAfterFinish(): Promise<void> {
       await expectClient('192.0.0.7');
+      // The previous release has started it last.
+      await muster('restart former --force');
       await expectConfined();
       await muster('backup run plain');
       await assert.rejects(muster(`backup items ${place()}`), /key/);
