@@ -36,6 +36,9 @@ const deviations = new Set([
   'fields/qualified_identifier_resolution/ident_with_longest_prefix_check',
   'fields/qualified_identifier_resolution/map_field_select',
   'fields/qualified_identifier_resolution/qualified_ident',
+  // A value without fields lacks every field, as in Kubernetes. An error would admit the write under `failurePolicy: Ignore`.
+  'optionals/optionals/map_null_entry_no_such_key',
+  'optionals/optionals/map_present_key_invalid_field',
   // Halves are rounded away from zero.
   'string_ext/format/format_%f_halfway_truncate_to_nearest_even',
 ]);
