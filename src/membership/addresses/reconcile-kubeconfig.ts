@@ -31,8 +31,9 @@ export async function reconcileKubeconfig(deps: KubeconfigDeps, signal: AbortSig
   for (let written = ''; !isAborted(signal);) {
     const cluster = describeReachable(deps);
     const key = JSON.stringify(cluster);
-    // The member list is empty until the informer has synced.
-    if (key !== written && cluster.members.length > 0 && (await tryRefresh(deps, cluster))) written = key;
+    // Until this host's own Member is listed, the file would switch to another one, which may not have joined yet.
+    const isListed = cluster.members[0]?.name === deps.memberName;
+    if (key !== written && isListed && (await tryRefresh(deps, cluster))) written = key;
     await changes.wait(key === written ? lookEveryMs : retryMs, signal);
   }
 }
