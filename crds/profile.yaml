@@ -1509,7 +1509,7 @@ spec:
                             pattern: ^[1-9][0-9]{0,5}[kMGT]bit$
                           egressLimit:
                             description: >-
-                              The egress rate limit, in the same format. LXD: limits.egress.
+                              The egress rate limit, in the same format. Both count as at most 100Gbit. LXD: limits.egress.
                             type: string
                             x-muster-ref: none
                             pattern: ^[1-9][0-9]{0,5}[kMGT]bit$

@@ -1325,7 +1325,7 @@ export interface InstanceDeviceNic {
    */
   ingressLimit?: string | undefined;
   /**
-   * The egress rate limit, in the same format. LXD: limits.egress.
+   * The egress rate limit, in the same format. Both count as at most 100Gbit. LXD: limits.egress.
    */
   egressLimit?: string | undefined;
   /**

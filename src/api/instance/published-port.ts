@@ -16,8 +16,9 @@ export function namePublishedPort(listen: string): string {
  * a proxy that a user has aimed there.
  */
 export function findConnectAddress(name: string, proxy: InstanceDeviceProxy): string {
-  const { listen, connect, ...others } = proxy;
-  const isPublished = name === namePublishedPort(listen) && Object.keys(others).length === 0;
+  const { bind, connect, nat } = proxy;
+  // Not compared with `listen`, so that a change of the port keeps the device safe.
+  const isPublished = /^(tcp|udp)(-[\da-f]+)*-\d+$/.test(name) && bind !== 'instance' && nat !== true;
   const isToLoopback = parseProxyAddress(connect)?.host === '127.0.0.1';
   return isPublished && isToLoopback ? connect.replace('127.0.0.1', anyAddress) : connect;
 }

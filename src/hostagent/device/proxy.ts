@@ -28,13 +28,14 @@ export function resolveProxy(
     return refuse(`it must connect to one port or as many as it listens on, none above ${highestPort}`);
   const translation = nat === true ? buildNatRules(id, { listen, connect }, nics) : undefined;
   if (translation !== undefined && 'problem' in translation) return refuse(translation.problem);
-  const isToNic = bind === 'host' && nat !== true && parseProxyAddress(connect)?.host === anyAddress;
+  // The kernel would take either wildcard for loopback.
+  const isToNic = bind === 'host' && nat !== true && /^(tcp|udp):(0\.0\.0\.0|\[[0:]+\]):/.test(connect);
   const spec: ProxySpec = {
     type: 'proxy',
     id,
     side: bind,
     listen,
-    connect: translation?.connect ?? connect,
+    connect: isToNic ? connect.replace(/\[.*\]/, anyAddress) : (translation?.connect ?? connect),
     ...(isToNic && { isToNic }),
     ...(mode === undefined ? {} : { mode }),
     ...(proxyProtocol === true ? { namesClient: true } : {}),

@@ -129,8 +129,9 @@ async function createNetwork(
   const steps = planNicDhcpAndRules(spec, listHosts(stored), observed).map(
     (step) => () =>
       driver.apply(spec, step, signal).catch((error: unknown) => {
-        // One instance that cannot get its address reports that itself, and must not block the others.
-        if (step.action !== 'putHost' || !isHostError(error, 'InUse', 'NoSpace')) throw error;
+        // One instance that cannot get its address or its rules reports that itself, and must not block the others.
+        if (step.action !== 'putHost' || !isHostError(error, 'CommandFailed', 'InUse', 'NoSpace'))
+          throw error;
         logger.warn({ network: name, cause: describeError(error) }, 'cannot assign an instance its address');
       }),
   );

@@ -71,9 +71,12 @@ function routeLines(subnet: string): readonly string[] {
 // Bursts must be allowed to exceed the rate, or TCP never gets near it.
 const burstSeconds = 0.1;
 const leastBurstBytes = 65_536;
+// 100 Gbit/s. The kernel refuses a rate that is not much higher.
+const mostBytesPerSecond = 12.5e9;
 
-export function buildRateLimitRules(rate: number | undefined): readonly string[] {
-  if (rate === undefined) return [];
+export function buildRateLimitRules(wanted: number | undefined): readonly string[] {
+  if (wanted === undefined) return [];
+  const rate = Math.min(wanted, mostBytesPerSecond);
   const burst = Math.max(leastBurstBytes, Math.round(rate * burstSeconds));
   return [`limit rate over ${Math.round(rate)} bytes/second burst ${burst} bytes drop`];
 }

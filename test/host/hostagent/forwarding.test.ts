@@ -153,6 +153,15 @@ describe('host: what is forwarded to an instance', function () {
     });
   }
 
+  it("applies a running NIC's largest limits as the highest rate that the kernel takes", async () => {
+    const setLimits = (limit: string | null) =>
+      patch('red', 'far', { devices: { eth0: { nic: { egressLimit: limit, ingressLimit: limit } } } });
+    await setLimits('999999Tbit');
+    await untilHost('nft list ruleset', (said) => said.match(/limit rate over/g)?.length === 2);
+    await setLimits(null);
+    await untilHost('nft list ruleset', (said) => !said.includes('limit rate over'));
+  });
+
   it('forwards a port range to a range of the same size, or to one port', async () => {
     await plug(proxy('tcp:0.0.0.0:8000-8001', 'tcp:127.0.0.1:80-81'));
     await untilFetches(far, '10.91.173.1:8000', '80 127.0.0.1');
@@ -174,7 +183,13 @@ describe('host: what is forwarded to an instance', function () {
     const stored = { type: 'proxy', proxy: { listen: 'tcp:0.0.0.0:8444', connect: 'tcp:127.0.0.1:80' } };
     await patch('blue', 'web', { devices: { 'tcp-8444': stored } });
     await untilFetches(far, '10.91.173.1:8444', '80 192.0.0.7');
+    const edited = { proxy: { listen: 'tcp:0.0.0.0:8445', bind: 'host' } };
+    await patch('blue', 'web', { devices: { 'tcp-8444': edited } });
+    await untilFetches(far, '10.91.173.1:8445', '80 192.0.0.7');
     await patch('blue', 'web', { devices: { 'tcp-8444': null } });
+
+    await plug(proxy('tcp:0.0.0.0:8446', 'tcp:[::]:80'));
+    await untilFetches(far, '10.91.173.1:8446', '80 192.0.0.7');
   });
 
   it('relays the answer of a UDP server that listens on all addresses to the client of a published port', async () => {
