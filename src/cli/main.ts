@@ -3,12 +3,11 @@ import { CommanderError } from 'commander';
 import { buildProgram } from './program/build-program.ts';
 import { sanitizeConsoleOutput } from './shared/sanitize-console.ts';
 import { formatError } from './shared/format-error.ts';
-import { hideArguments } from './shared/hide-arguments.ts';
 import { UsageError } from '../base/usage-error.ts';
 
 sanitizeConsoleOutput(console);
-// Every user of this machine can read a process's arguments, which the title replaces.
-process.title = ['muster', ...hideArguments(process.argv.slice(2))].join(' ');
+// Every user of this machine can read a process's arguments, which may hold a password. The title replaces them.
+process.title = 'muster';
 try {
   await buildProgram().parseAsync();
 } catch (error) {

@@ -133,7 +133,7 @@ const instanceCases: readonly InputCase[] = [
       const clients = readFileSync(`/proc/${process.pid}/task/${process.pid}/children`, 'utf8').split(' ');
       const { stdout: lines } = await tryCommand('ps', ['-ww', '-o', 'args=', ...clients.filter(Boolean)]);
       await muster(scene, 'exec shell -- touch /seen');
-      assert.match(lines, /exec shell --env A= /);
+      assert.match(lines, /^muster$/m);
       assert.equal(await running, `${input}${typed}\n`);
       await tryMuster(cluster, ['shell', 'shell', '--env', `A=${shell}`], { input: 'sleep 1; exit\n' });
       const client = createLxdClient(`${cluster.lab.member(1).dataDirectory}/lxd/unix.socket`);
