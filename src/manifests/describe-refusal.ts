@@ -11,6 +11,10 @@ export function describeRefusal(object: KubernetesObject, error: unknown): strin
 export function explainRefusal(object: KubernetesObject, error: unknown): string {
   if (object.kind !== 'Secret' || !isApiError(error, 'Invalid', 'BadRequest', 'InternalError'))
     return describeError(error);
-  const fields = (error.status.details?.causes ?? []).map(({ field }) => field).join(', ');
+  // A key is left out too, because a typing error can turn a part of a value into one.
+  const parts = (error.status.details?.causes ?? []).map(({ field = '' }) =>
+    field.replace(/(?<=^(data|stringData))[.[][^]*/, ''),
+  );
+  const fields = [...new Set(parts)].join(', ');
   return `it is invalid${fields && ` in ${fields}`}; with its plain text, "kubectl apply --dry-run=server" shows why`;
 }

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 
+import { fieldCause, invalidObject } from '../../../src/apiserver/schema/field-cause.ts';
+import { explainRefusal } from '../../../src/manifests/describe-refusal.ts';
 import { parseCommit } from '../../../src/manifests/git/parse-commit.ts';
 
 const head = 'apiVersion: v1\nkind: Secret\nmetadata: { name: db }\n';
@@ -27,4 +29,9 @@ describe('manifests: the problems of a file with a Secret', () => {
       assert.doesNotMatch(JSON.stringify(problems), /sesame/);
       assert.match(JSON.stringify(await listProblems(head + rest, true)), /sesame/);
     });
+
+  it('name no key that the API refuses, which can be a part of a value', () => {
+    const error = invalidObject({ group: '', kind: 'Secret' }, 'db', [fieldCause.required('data[sesame@]')]);
+    assert.match(explainRefusal({ kind: 'Secret' }, error), /^it is invalid in data;/);
+  });
 });
