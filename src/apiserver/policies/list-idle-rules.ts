@@ -18,7 +18,9 @@ export function listIdleRules(
   match: MatchResources | undefined,
   served: readonly ServedKind[],
 ): readonly IdleRule[] {
-  const kinds = served.filter(({ group, view }) => view === undefined && group !== admissionGroup);
+  const kinds = served.filter(
+    ({ group, isAbsent, view }) => isAbsent !== true && view === undefined && group !== admissionGroup,
+  );
   return (match?.resourceRules ?? []).flatMap((rule, ruleIndex) =>
     (rule.resources ?? []).flatMap((resource, index) => {
       const own = { ...rule, resources: [resource] };
@@ -34,6 +36,7 @@ export function listIdleRules(
 }
 
 const backingResources = new Map([
+  ['deployments', 'instancesets'],
   ['nodes', 'members'],
   ['pods', 'instances'],
 ]);

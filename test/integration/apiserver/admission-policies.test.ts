@@ -93,6 +93,7 @@ describe('apiserver: admission policies', () => {
       { ...buildRule('instances'), ...ofMuster, scope: 'Cluster' },
       { ...buildRule('instances'), apiGroups: [''] },
       { ...buildRule('pods'), apiGroups: [''] },
+      { ...buildRule('deployments'), apiGroups: ['apps'] },
     ]) {
       const match = { resourceRules: [rule] };
       for (const [path, object] of [
@@ -101,7 +102,7 @@ describe('apiserver: admission policies', () => {
       ])
         assert.match(
           (await api.send('POST', path, object)).body.message,
-          /no effect.*resources: \[instances\]/,
+          /no effect.*resources: \[instances(ets)?\]/,
         );
     }
     await bind({
