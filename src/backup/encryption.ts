@@ -28,7 +28,9 @@ export async function parseKey(text: string, what: string): Promise<BackupKey> {
   const identity = /(?<=^[ \t]*)AGE-SECRET-KEY-\S+/m.exec(text)?.[0] ?? '';
   // The cause is dropped, because the library's error quotes the text that it cannot parse.
   const recipient = await identityToRecipient(identity).catch(() => {
-    throw new Error(`${what} contains no key: expected a line AGE-SECRET-KEY-1…, as age-keygen writes it`);
+    throw new Error(
+      `${what} contains no key: expected a line AGE-SECRET-KEY-1…, as age-keygen writes it, in UTF-8`,
+    );
   });
   return {
     identity,

@@ -51,7 +51,8 @@ export function addWritePrivileges(
     ? 'which is kept only for a privileged container, within its cluster'
     : `and the target has only ${allowance.idCount} IDs (security.idmap.size)`;
   const advice = 'change or remove the file, and delete any snapshots that contain it';
-  throw new HostError('NotSupported', `${needs.cause}, ${limit}; ${advice}`);
+  const remedy = needs.isPrivileged ? advice : `give the target more with that setting, or ${advice}`;
+  throw new HostError('NotSupported', `${needs.cause}, ${limit}; ${remedy}`);
 }
 
 /** Adds all allowed privileges, for files that are not known in advance. Returns `tree` itself if it already has them. */
