@@ -1,6 +1,5 @@
 import { suggestValidValues } from '../../base/suggest-valid-values.ts';
 import type { MapFieldReader } from '../../documents/fields.ts';
-import { readRestartPolicy } from './read-lifecycle.ts';
 import { nameInstance } from './read-names.ts';
 import { quote, type Project } from './setting.ts';
 import type { Scope } from './substitute.ts';
@@ -107,7 +106,7 @@ function explainDifference(
     return "is waited for only until it has started, because the image's HEALTHCHECK is ignored; give it a healthcheck";
   else if (condition === 'service_started' && hasCheck)
     return 'is waited for until it is healthy, not only started; remove it from spec.boot.after if its check needs this service';
-  else if (condition === 'service_started' && readRestartPolicy(other) === 'no')
+  else if (condition === 'service_started' && other.text('restart') === 'no')
     return 'is waited for until it runs or has exited with 0; if it fails at once, this service does not start';
   return isRequired ? undefined : 'is waited for even if it fails to start, despite "required: false"';
 }

@@ -34,10 +34,6 @@ export function listOneShots(services: ReadonlyMap<string, MapFieldReader>): Rea
 }
 
 function isAlwaysRestarted(service: MapFieldReader): boolean {
-  return ['always', 'any', 'unless-stopped'].includes(readRestartPolicy(service));
-}
-
-/** Returns the policy as it is written, or an empty string. */
-export function readRestartPolicy(service: MapFieldReader): string {
-  return service.map('deploy').map('restart_policy').text('condition') ?? service.text('restart') ?? '';
+  const policy = service.map('deploy').map('restart_policy').text('condition') ?? service.text('restart');
+  return ['always', 'any', 'unless-stopped'].includes(policy ?? 'no');
 }

@@ -151,7 +151,7 @@ export function translateService(
   { note, charge }: Scope,
   isOneShot: boolean,
 ): InstanceSpec {
-  const spec: InstanceSpec = isOneShot ? { boot: { restartPolicy: 'OnFailure' } } : {};
+  const spec: InstanceSpec = { boot: { restartPolicy: isOneShot ? 'OnFailure' : 'Never' } };
   const given = new Map(flatten(service, ''));
   for (const [key, rule] of rules) {
     const node = given.get(key);
@@ -161,6 +161,7 @@ export function translateService(
       charge(itemCostChars * (node.kind === 'mapping' ? node.entries.size : node.items.length), node);
     rule({ node, path, project, spec, isOneShot, note: (text) => note(path, text) });
   }
+  if (Object.keys(spec.boot ?? {}).length === 0) delete spec.boot;
   for (const key of given.keys()) if (!rules.has(key)) note(service.pathOf(key), 'is not supported');
   if (isOneShot && spec.readiness !== undefined)
     note(

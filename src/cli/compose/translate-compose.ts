@@ -22,6 +22,7 @@ import { toName } from '../instance/shared/docker-flags.ts';
 import { rejectUnknownKeys, refuseVersion1 } from './check-keys.ts';
 import { describeDifferentDefaults } from './describe-defaults.ts';
 import { buildInternalAcl, internalLabels, isInternal } from './internal-networks.ts';
+import { declareSharedVolumes } from './share-volumes.ts';
 import { interpolate } from './interpolate.ts';
 import { createSizeBudget, itemCostChars, maxServices } from './limits.ts';
 import { createTranslationNotes } from './notes.ts';
@@ -107,12 +108,9 @@ export async function translateCompose(
     .names()
     .filter((volume) => objects.has(`${storageVolumes.kind} ${toName(volume)}`));
   return {
-    objects: [...objects.values()].map((object) => putInNamespace(object, options)),
+    objects: declareSharedVolumes([...objects.values()]).map((object) => putInNamespace(object, options)),
     notes: notes.list(),
-    defaults: describeDifferentDefaults(created, {
-      oneShots: translation.project.oneShots,
-      newVolumes,
-    }),
+    defaults: describeDifferentDefaults(newVolumes),
   };
 }
 
@@ -250,9 +248,15 @@ function buildWorkload(
       `has replicas, and a name of more than ${maxSetNameChars} characters or more than ${maxAliases - 1} aliases, so the cluster will refuse it`,
     );
   const template = { metadata: { labels }, spec: { ...spec, dnsAliases } };
+  // Compose recreates a service's containers for each change, too.
+  const updateStrategy = { type: 'Replace' } as const;
   return [
     ...acls,
-    { ...headOf(instanceSets, name), metadata: { name, labels }, spec: { replicas, template } },
+    {
+      ...headOf(instanceSets, name),
+      metadata: { name, labels },
+      spec: { replicas, template, updateStrategy },
+    },
   ];
 }
 

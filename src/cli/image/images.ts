@@ -16,7 +16,7 @@ import { copyImage, fingerprintOf, getImage } from './image-access.ts';
 import { requireExisting } from '../instance/shared/require-existing.ts';
 import { formatObjects, formatJsonOrYaml, type Column } from '../shared/output.ts';
 import type { OutputFlags } from '../program/flags.ts';
-import { matchesFilter } from '../instance/shared/parse-filter.ts';
+import { matchesFilter, requirePattern } from '../instance/shared/parse-filter.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { deleteObjects, nameUsersOfKind } from '../shared/delete-object.ts';
 
@@ -114,6 +114,7 @@ export function matchesImageFilter(
 ): boolean {
   const [key = '', value] = word.toLowerCase().split('=', 2);
   if (value !== undefined) {
+    requirePattern(value);
     const found = properties[key]?.toLowerCase();
     return found === value || (found !== undefined && matchesFilter(found, value));
   }

@@ -72,7 +72,7 @@ function parseClause(words: string[]): Test {
   const [field = '', operator, value] = words.splice(0, 3);
   if ((operator !== 'eq' && operator !== 'ne') || value === undefined)
     throw new UsageError('Invalid filter: a clause is "FIELD eq VALUE" or "FIELD ne VALUE"');
-  const matches = compile(value);
+  const matches = Array.isArray(parseJson(value)) ? (text: string) => text === value : compile(value);
   const alternatives = new Set(value.toLowerCase().split(','));
   return (view, budget) => {
     const found = readFilterField(view, field);
@@ -100,14 +100,20 @@ function compareTyped(found: unknown, field: string, value: string): boolean | u
 
 /** A value is a case-insensitive regular expression. Without anchors it must match the whole field. */
 function compile(value: string): (text: string, budget: Budget) => boolean {
+  const pattern = compilePattern(value);
+  return (text, budget) => {
+    budget.steps -= text.length * pattern.programSize();
+    if (budget.steps >= 0) return pattern.test(text);
+    throw new UsageError('Invalid filter: it is too complex for fields of this length');
+  };
+}
+
+function compilePattern(value: string): RE2JS {
   try {
-    const pattern = RE2JS.compile(/[$^]/.test(value) ? value : `^(?:${value})$`, RE2JS.CASE_INSENSITIVE);
-    return (text, budget) => {
-      budget.steps -= text.length * pattern.programSize();
-      if (budget.steps >= 0) return pattern.test(text);
-      throw new UsageError('Invalid filter: it is too complex for fields of this length');
-    };
+    return RE2JS.compile(/[$^]/.test(value) ? value : `^(?:${value})$`, RE2JS.CASE_INSENSITIVE);
   } catch {
-    return (text) => text.toLowerCase() === value.toLowerCase();
+    throw new UsageError(
+      `Invalid filter: "${value}" is not a regular expression; put a backslash before a character such as "("`,
+    );
   }
 }

@@ -25,7 +25,7 @@ describe('cli: muster compose', function () {
     };
     const { code, stdout, stderr } = await run(files);
     assert.equal(code, 0);
-    assert.match(stderr, /^Without "restart", .*: a\. .*\nThe output has Secrets.*\n$/);
+    assert.match(stderr, /^The output has Secrets.*\n$/);
     assert.match(stdout, / A: w6k=\n +B: w6kjYw==\n---\n/);
   });
 

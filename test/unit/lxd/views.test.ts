@@ -88,7 +88,6 @@ describe('lxd/views/parse-filter', () => {
     ['name eq (^web$|^web.*)', true],
     ['status eq running and config.user.role eq "a b"', true],
     ['not status eq Running or name ne web-1', false],
-    ['name eq [', false],
     ['status eq stopped,running', true],
     ['status eq stopped,frozen', false],
     ['status ne stopped,running', false],
@@ -109,7 +108,14 @@ describe('lxd/views/parse-filter', () => {
     it(`"${filter}" is ${wanted}`, () => assert.equal(parseFilter(filter)(view), wanted));
 
   it('refuses an invalid filter expression', () => {
-    for (const text of ['name', 'name is web', 'name eq a name eq b', 'name eq a and', 'name eq "a'])
+    for (const text of [
+      'name',
+      'name is web',
+      'name eq a name eq b',
+      'name eq a and',
+      'name eq "a',
+      'name ne web-(',
+    ])
       assert.throws(() => parseFilter(text), /Invalid filter/);
   });
 

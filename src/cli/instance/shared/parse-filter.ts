@@ -38,6 +38,7 @@ export function parseFilter(word: string): (instance: Instance) => boolean {
   const wrong = values.find((value) => choices?.includes(value.toLowerCase()) === false);
   if (wrong !== undefined)
     throw new UsageError(`${key} cannot be "${wrong}"; ${suggestValidValues(wrong, choices ?? [])}`);
+  if (test === undefined || key.toLowerCase() === 'name') requirePattern(values.join());
   if (test !== undefined) return (instance) => values.some((value) => test(instance, value));
   if (!key.includes('.'))
     throw new UsageError(
@@ -65,6 +66,14 @@ export function parseNameFilter(word: string): (instance: Instance) => boolean {
   if (compile(word) === undefined)
     throw new UsageError(`"${word}" is neither the start of a name nor a regular expression`);
   return ({ metadata }) => metadata.name.startsWith(word) || matchesFilter(metadata.name, word);
+}
+
+/** An invalid pattern would silently match nothing. */
+export function requirePattern(pattern: string): void {
+  if (compile(pattern) === undefined)
+    throw new UsageError(
+      `"${pattern}" is not a regular expression; put a backslash before a character such as "("`,
+    );
 }
 
 export function matchesFilter(text: string, pattern: string): boolean {

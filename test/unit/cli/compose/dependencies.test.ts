@@ -34,7 +34,7 @@ describe('cli/compose: dependencies and defaults', () => {
   ];
   for (const [keys, after, note = /^$/] of cases)
     it(`translates ${keys}`, async () => {
-      const translation = await compose(`${others}\n  web: { image: x, ${keys} }`);
+      const translation = await compose(`${others}\n  web: { image: x, restart: always, ${keys} }`);
       assert.deepEqual(Reflect.get(readLastSpec(translation) ?? {}, 'boot'), after && { after });
       assert.match(translation.notes.filter((line) => line.includes('services.web')).join('\n'), note);
     });
@@ -44,6 +44,24 @@ describe('cli/compose: dependencies and defaults', () => {
     assert.partialDeepStrictEqual(
       objects.find(({ metadata }) => metadata.name === 'job'),
       { spec: { boot: { restartPolicy: 'OnFailure' }, readiness: { command: ['false'] } } },
+    );
+  });
+
+  it('runs a service without a policy once', async () =>
+    assert.partialDeepStrictEqual(readLastSpec(await compose('services: {a: {image: x}}')), {
+      boot: { restartPolicy: 'Never' },
+    }));
+
+  it('declares a volume as shared that several services or replicas write', async () => {
+    const { objects } = await compose(`services:
+  a: { image: x, volumes: ['both:/b', 'own:/o'] }
+  b: { image: x, volumes: ['both:/b', 'own:/o:ro'] }
+  c: { image: x, scale: 2, volumes: ['pair:/p'] }
+volumes: { both: , own: , pair: }`);
+    const shared = objects.filter((one) => 'spec' in one && 'shared' in one.spec);
+    assert.deepEqual(
+      shared.map(({ metadata }) => metadata.name),
+      ['both', 'pair'],
     );
   });
 
@@ -66,11 +84,10 @@ describe('cli/compose: dependencies and defaults', () => {
       /did you mean.*service_healthy/,
     ));
 
-  it("names the services and volumes for which Compose's default is another", async () => {
+  it("names the volumes for which Compose's default is another", async () => {
     const { defaults } = await compose(`${others}\nvolumes: { data: , theirs: { external: true } }`);
-    assert.equal(defaults.length, 2);
-    assert.match(defaults[0] ?? '', /Compose: plain, checked, unchecked(,| and) app\./);
-    assert.match(defaults[1] ?? '', /Compose: data\.$/);
+    assert.equal(defaults.length, 1);
+    assert.match(defaults[0] ?? '', /Compose: data\.$/);
     assert.deepEqual((await compose('services: {a: {image: x, restart: "no"}}')).defaults, []);
   });
 });

@@ -187,11 +187,14 @@ describe('cli/compose: translateCompose', () => {
   ];
   for (const [keys, wanted, secrets = {}] of served) {
     it(`translates ${keys}`, async () => {
-      const composition = await compose(`services: {web: {image: nginx, ${keys}}}${top}`, {
-        pass: 'word\n',
-        'a.env': 'A=file\nB=file',
-        'raw.env': 'A="$B" #c',
-      });
+      const composition = await compose(
+        `services: {web: {image: nginx, ${keys.includes('restart') ? '' : 'restart: always, '}${keys}}}${top}`,
+        {
+          pass: 'word\n',
+          'a.env': 'A=file\nB=file',
+          'raw.env': 'A="$B" #c',
+        },
+      );
       assert.deepEqual(readSecretsOf(composition), secrets);
       assert.deepEqual(
         [{ ...readLastSpec(composition), placement: {} }, composition.notes],
