@@ -29,7 +29,7 @@ interface Builder extends EventStream {
 
 // What each node counts against the alias expansion limit. It approximates memory use, which for `{}` far exceeds its text.
 const cost = { collection: 16, scalar: 4 };
-const typeTags: ReadonlySet<string> = new Set(['!!bool', '!!float', '!!int', '!!null']);
+const typeTags: ReadonlySet<string> = new Set(['!!bool', '!!float', '!!int', '!!merge', '!!null']);
 
 /** Returns one node for each document. js-yaml's own constructor keeps neither lines nor the text of scalars. */
 export function buildNodes(stream: EventStream, file: string, budget: ExpansionBudget): YamlNode[] {

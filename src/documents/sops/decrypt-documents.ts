@@ -44,9 +44,14 @@ export async function decryptDocuments(
       );
     if (!isUtf8(value.bytes))
       throw new DocumentError(node, `${nameField(path)} is not text; put it into data, in base64`);
+    // sops parses an unquoted value before it encrypts it, so `012345` would be applied as 5349.
+    if (value.type !== 'str')
+      throw new DocumentError(
+        node,
+        `${nameField(path)} was not encrypted as text, so sops may have changed it; type it again in quotes`,
+      );
     mac.update(value.bytes);
-    const text = value.bytes.toString();
-    plain.set(node, { ...node, isPlain: false, text: value.type === 'bool' ? text.toLowerCase() : text });
+    plain.set(node, { ...node, isPlain: false, text: value.bytes.toString() });
   }
   const stated = decryptValue(metadata.mac, dataKey, metadata.lastModified);
   return {

@@ -111,13 +111,12 @@ describe('manifests: files that the real sops has written', function () {
     }
   });
 
-  it('give unquoted numbers and booleans as text', async () => {
-    const { objects } = await read(
-      await encryptWithSops(secret.replace(marker, '5432').replace(': app', ': true'), key),
-    );
-    assert.deepEqual(objects, [
-      { ...(load(secret) as object), stringData: { password: '5432', user: 'true' } },
-    ]);
+  it('refuse a value that sops has not kept as text', async () => {
+    for (const value of ['012345', '12e3', 'true']) {
+      const { objects, problems } = await read(await encryptWithSops(secret.replace(marker, value), key));
+      assert.deepEqual(objects, []);
+      assert.match(JSON.stringify(problems), /was not encrypted as text/);
+    }
   });
 
   it('are refused after a change without sops, which sops refuses too', async () => {
