@@ -21,7 +21,11 @@ export async function askForPools(asker: Prompter, survey: HostSurvey): Promise<
 
 async function askForLocal(asker: Prompter, survey: HostSurvey): Promise<PreseedPool> {
   const offered = survey.drivers.filter((driver) => !remoteDrivers.includes(driver));
-  const liked = [...(survey.btrfsDirectory === undefined ? [] : ['btrfs']), 'zfs', 'btrfs'];
+  const liked = [
+    ...(survey.btrfsDirectory === undefined ? [] : ['btrfs']),
+    ...(survey.hasZfsAcls ? ['zfs'] : []),
+    'btrfs',
+  ];
   const driver = await askForDriver(asker, offered, liked.find((one) => offered.includes(one)) ?? 'dir');
   if (driver === 'dir') return { name: 'local', driver, config: await askForDirectory(asker) };
   const ground = (await offerRootPool(asker, survey, driver)) ?? (await askForGround(asker, survey, driver));

@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, statfsSync, statSync } from 'node:fs';
+import { release } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 
@@ -11,6 +12,8 @@ export interface HostSurvey {
   readonly btrfsDirectory: string | undefined;
   /** Whether the zpool "rpool" exists, as on a host that boots from ZFS. */
   readonly hasRootZpool: boolean;
+  /** Before Linux 6.2, a container's POSIX ACLs do not work on ZFS, and can prevent the restore of its backup. */
+  readonly hasZfsAcls: boolean;
   readonly hasThinTools: boolean;
   readonly freeBytes: number;
   readonly interfaces: ReadonlyMap<string, 'bridge' | 'other'>;
@@ -36,6 +39,7 @@ export async function surveyHost(dataDir: string): Promise<HostSurvey> {
     drivers: Object.entries(usable).flatMap(([driver, isUsable]) => (isUsable ? [driver] : [])),
     btrfsDirectory: type === btrfsMagic ? `${path.resolve(dataDir)}-local` : undefined,
     hasRootZpool: usable.zfs && (await succeeds('zpool', ['list', 'rpool'])),
+    hasZfsAcls: release().localeCompare('6.2', 'en', { numeric: true }) >= 0,
     hasThinTools: hasProgram('thin_check'),
     freeBytes: bavail * bsize,
     interfaces: await listInterfaces(),

@@ -15,6 +15,7 @@ const bareHost: HostSurvey = {
   drivers: ['dir'],
   btrfsDirectory: undefined,
   hasRootZpool: false,
+  hasZfsAcls: true,
   hasThinTools: true,
   hasFanKernel: false,
   freeBytes: 60 * 1024 ** 3,
