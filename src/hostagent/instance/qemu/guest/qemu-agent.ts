@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import type { Clock } from '../../../../base/clock.ts';
 import { createDeadline } from '../../../../base/deadline.ts';
-import { isJsonObject } from '../../../../base/json-object.ts';
+import { isJsonObject, valueAt } from '../../../../base/json-object.ts';
 import { raceWithAbort } from '../../../../base/race-with-abort.ts';
 import { oneAtATime } from '../../../../base/keyed-mutex.ts';
 import { HostError } from '../../../exec/host-error.ts';
@@ -75,7 +75,11 @@ export class QemuAgent {
   /** Flushes and freezes the guest's file systems until the work is done or `maxMs` have passed. */
   async whileFrozen<T>(maxMs: number, work: () => Promise<T>): Promise<T> {
     this.#snapshotCount += 1;
-    await this.#ask('guest-fsfreeze-freeze').catch(() => undefined);
+    // Windows takes each freeze for a full backup, after which SQL Server's own differential backups no longer restore.
+    await this.#serially(async (ask) => {
+      const system = await ask('guest-get-osinfo').catch(() => undefined);
+      return valueAt(system, ['id']) === 'mswindows' || ask('guest-fsfreeze-freeze');
+    }).catch(() => undefined);
     using release = new DisposableStack();
     release.defer(() => {
       this.#snapshotCount -= 1;

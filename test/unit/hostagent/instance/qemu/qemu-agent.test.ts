@@ -22,7 +22,7 @@ function openPort(answer: (command: string) => string, isDeaf = false): Duplex {
   });
 }
 
-function createGuest(state = 'thawed') {
+function createGuest(state = 'thawed', system = 'debian') {
   const guest = { state, isDeaf: false };
   const clock = new FakeClock();
   const states: Record<string, string> = {
@@ -31,7 +31,9 @@ function createGuest(state = 'thawed') {
     'guest-shutdown': 'off',
   };
   const obey = (command: string): string =>
-    `{"return": "${(guest.state = states[command] ?? guest.state)}"}\n`;
+    command === 'guest-get-osinfo'
+      ? `{"return": {"id": "${system}"}}\n`
+      : `{"return": "${(guest.state = states[command] ?? guest.state)}"}\n`;
   return { guest, clock, agent: new QemuAgent(clock, () => Promise.resolve(openPort(obey, guest.isDeaf))) };
 }
 
@@ -46,6 +48,11 @@ describe('qemu-guest-agent in a guest that may be hostile', () => {
     await assert.rejects(outer, /frozen/);
     await settle();
     assert.equal(guest.state, 'thawed');
+  });
+
+  it('is not frozen on Windows', async () => {
+    const { agent, guest } = createGuest('thawed', 'mswindows');
+    assert.equal(await agent.whileFrozen(1_000, () => Promise.resolve(guest.state)), 'thawed');
   });
 
   it('is thawed when a copy takes too long', async () => {
