@@ -301,6 +301,12 @@ spec:
                     write to the destination could forge one. Absent once the last of them has expired.
                   type: string
                   format: date-time
+                markedDestination:
+                  description: >-
+                    Internal. The member and directory that have got the file .muster-backups. A run fails if that file is
+                    missing later, as when a disk is not mounted.
+                  type: string
+                  x-muster-ref: none
                 nextRunAt:
                   description: When the next run is due, if that is within a year.
                   type: string

@@ -118,8 +118,8 @@ spec:
                   properties:
                     retentionHours:
                       description: >-
-                        How long a disk is kept. A change applies to disks that are erased afterwards. 0 or absent turns the trash
-                        off. A new cluster is created with 24.
+                        How long a disk is kept. A change applies to disks that are erased afterwards. 0 turns the trash off.
+                        Default 24.
                       type: integer
                       format: int32
                       minimum: 0

@@ -197,12 +197,12 @@ spec:
                   enum: [Heal, Report]
                 hold:
                   description: >-
-                    Which commits wait for approval. DataLoss: those that would erase data. Disruption: also those that would
-                    restart, stop, cut off or move an instance. Default: none. The previous commit stays applied meanwhile.
-                    With either value, drift is not reverted if that would erase data, and a commit also waits if it would break a
-                    spec.mustSurvive.
+                    Which commits wait for approval. By default, those that would erase data or take a volume from an instance; the
+                    root disks of a set with the strategy Replace do not count. DataLoss: also those that would lift a limit or
+                    break a spec.mustSurvive. Disruption: also those that would restart, stop, cut off or move an instance. The
+                    previous commit stays applied meanwhile. Except with None, drift is not reverted if that would erase data.
                   type: string
-                  enum: [DataLoss, Disruption]
+                  enum: [DataLoss, Disruption, None]
                 approvedCommit:
                   description: The full ID of a commit that is applied in spite of hold. "muster git approve" sets it.
                   type: string

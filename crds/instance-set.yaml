@@ -66,7 +66,9 @@ spec:
               required: [replicas, template]
               properties:
                 replicas:
-                  description: The number of instances, 0 to 1000. Lowering it deletes those with the highest numbers.
+                  description: >-
+                    The number of instances, 0 to 1000. Lowering it stops those with the highest numbers, and keeps their disks
+                    for a later scale-up. With the update strategy Replace, it deletes them.
                   type: integer
                   format: int32
                   minimum: 0
@@ -118,21 +120,30 @@ spec:
                   description: How a change of the template reaches the instances.
                   type: object
                   x-kubernetes-validations:
-                    - rule: "!self.?withVolumes.orValue(false) || self.?type.orValue('') == 'InPlace'"
+                    - rule: "!self.?withVolumes.orValue(false) || self.?type.orValue('') != 'Replace'"
                       message: withVolumes needs the type InPlace
+                    - rule: "self.?onFailure.orValue('') != 'Restore' || self.?type.orValue('') != 'Replace'"
+                      message: onFailure Restore needs the type InPlace
                   properties:
                     type:
                       description: >-
-                        Replace, the default: each instance is deleted with its root disk and recreated. InPlace: each instance is
-                        snapshotted, changed, and restarted if the change needs it. If one is not ready within
-                        progressDeadlineSeconds, every changed instance gets back its former spec and root disk, and the rollout
-                        stops. InPlace cannot change the image, the type or the pool.
+                        InPlace: each instance is changed, and restarted if the change needs it. It keeps its root disk, so the
+                        image, the type and the pool cannot change. Replace declares the root disks disposable: each instance is
+                        deleted and recreated. The default is like InPlace, but allows maxSurge and refuses a change of cloudInit,
+                        which would not run again.
                       type: string
                       enum: [Replace, InPlace]
+                    onFailure:
+                      description: >-
+                        What follows if an instance is not ready within progressDeadlineSeconds. Halt, the default: no other is
+                        changed until it is ready or the template changes. Restore: every changed instance gets back its former
+                        spec and disks, from a snapshot, and loses what it has written since.
+                      type: string
+                      enum: [Halt, Restore]
                     withVolumes:
                       description: >-
-                        With InPlace, the snapshots include each instance's writable volumes, and a rollback restores those too.
-                        Default false.
+                        Whether Restore includes the volumes that only the instance writes, as it does by default. True also
+                        makes Restore the default of onFailure.
                       type: boolean
                     maxUnavailable:
                       description: >-
@@ -165,8 +176,8 @@ spec:
                   maximum: 86400
                 progressDeadlineSeconds:
                   description: >-
-                    How long an updated instance may take to become ready. After that, InPlace rolls back, and Replace reports
-                    ProgressDeadlineExceeded and keeps waiting. Default 600.
+                    How long an updated instance may take to become ready. After that, the set reports
+                    ProgressDeadlineExceeded and keeps waiting, unless updateStrategy.onFailure is Restore. Default 600.
                   type: integer
                   format: int32
                   minimum: 1
@@ -264,7 +275,7 @@ spec:
                           type: string
                           x-muster-ref: none
                 replicas:
-                  description: The current number of instances.
+                  description: The current number of instances, without those that a scale-down has stopped.
                   type: integer
                   format: int32
                 updatedReplicas:

@@ -574,7 +574,7 @@ spec:
                       maxLength: 64
                       pattern: ^([0-9]{1,9}[SMHdwmy]( +|$))*$
                     withVolumes:
-                      description: Scheduled snapshots include the instance's writable volumes, at the same instant. Default false.
+                      description: Scheduled snapshots include the volumes that only the instance writes. Default true.
                       type: boolean
                     freezeSeconds:
                       description: >-
@@ -2800,6 +2800,12 @@ spec:
                       description: While this is set, the lease cannot be renewed. Each revocation has a unique value.
                       type: string
                       x-muster-ref: none
+                setBackID:
+                  description: >-
+                    Internal. Changes whenever a standby copy or a cluster's backup takes the place of the disk, so that a VM
+                    gets a new generation ID.
+                  type: string
+                  x-muster-ref: none
                 setBackEpoch:
                   description: >-
                     Internal. The last epoch that began from a standby copy. A member's disk from an earlier epoch may have newer

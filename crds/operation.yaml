@@ -109,8 +109,9 @@ spec:
                       pattern: ^[a-z0-9][a-z0-9.-]*$
                 withVolumes:
                   description: >-
-                    For Copy: also copies the instance's writable volumes, as NAME-VOLUME; default false. For Restore: brings back
-                    the snapshot's volumes too, all or none; default true for a snapshot that has volumes.
+                    For Copy: also copies the volumes that only the instance writes, as NAME-VOLUME; it attaches the others
+                    read-only. For Restore: brings back the snapshot's volumes too, all or none. Default true if there are such
+                    volumes, so a snapshot without them needs false.
                   type: boolean
                 withSettings:
                   description: >-

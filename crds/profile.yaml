@@ -104,7 +104,7 @@ spec:
                       maxLength: 64
                       pattern: ^([0-9]{1,9}[SMHdwmy]( +|$))*$
                     withVolumes:
-                      description: Scheduled snapshots include the instance's writable volumes, at the same instant. Default false.
+                      description: Scheduled snapshots include the volumes that only the instance writes. Default true.
                       type: boolean
                     freezeSeconds:
                       description: >-

@@ -95,7 +95,7 @@ spec:
                 - rule: '!has(self.group) || !(has(self.from) || has(self.image) || self.?stateful.orValue(false))'
                   fieldPath: .group
                   message: a snapshot in a group cannot have from, image or stateful
-                - rule: self.?withVolumes.orValue(false) == oldSelf.?withVolumes.orValue(false)
+                - rule: '!has(self.withVolumes) || self.withVolumes == oldSelf.?withVolumes.orValue(false)'
                   fieldPath: .withVolumes
                   message: withVolumes cannot be changed; create another snapshot
                 - rule: >-
@@ -212,8 +212,8 @@ spec:
                     pattern: ^[a-z0-9][a-z0-9.-]*$
                 withVolumes:
                   description: >-
-                    Also takes a Snapshot of each writable volume of the instance, at the same instant. Those are restored and
-                    deleted together with this one. Default false. Cannot be changed.
+                    Also takes a Snapshot of each volume that only the instance writes, at the same instant. Those are restored
+                    and deleted together with this one. Default true if there is such a volume. Cannot be changed.
                   type: boolean
                 partOf:
                   description: Internal. The uid of the Snapshot whose withVolumes has created this one.

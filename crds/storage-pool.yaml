@@ -213,8 +213,8 @@ spec:
                       type: boolean
                     requiresSource:
                       description: >-
-                        A source in members must already exist, and stays when the pool is deleted. LXD's API sets it for a
-                        new pool that has a source. Default false: a missing directory is created.
+                        A source in members must already exist, and stays when the pool is deleted. With false, a missing
+                        directory is created, even where a disk should be mounted. Default true.
                       type: boolean
                 btrfs:
                   description: For the driver btrfs. Cannot be changed.

@@ -128,8 +128,9 @@ spec:
                   enum: [filesystem, block, iso]
                 shared:
                   description: >-
-                    Allows several VMs to attach a block volume while one of them can write to it, which corrupts an ordinary file
-                    system. It is checked when a VM attaches the volume. Default false. LXD: security.shared.
+                    Allows several instances to write to the volume, which corrupts a database, and the ordinary file system of a
+                    block volume. Set it before the second one attaches the volume. Default false, until LXD's API attaches a
+                    file system twice. LXD: security.shared.
                   type: boolean
                 size:
                   description: >-

@@ -41,8 +41,8 @@ spec:
         openAPIV3Schema:
           x-muster-removal: { holds: data, loss: its disk }
           description: >-
-            A disk that was erased, and can be restored until it expires. Members create these objects while spec.trash of the
-            Cluster sets a retention. An Operation with the action RestoreTrash restores one, and deleting one erases its disk for
+            A disk that was erased, and can be restored until it expires. Members create these objects unless spec.trash of the
+            Cluster turns that off. An Operation with the action RestoreTrash restores one, and deleting one erases its disk for
             good. The items of a deleted namespace are in muster-system.
           type: object
           required: [spec]

@@ -121,3 +121,5 @@ export const lxdServerName = 'lxd.muster.internal';
 
 /** An annotation on an Image, with the data that LXD stores about an image or an alias and for which an Image has no field. */
 export const lxdImageMetadataAnnotation = 'muster.dev/lxd-image';
+/** The field manager of the writes through LXD's API. */
+export const lxdManager = 'lxd-api';

@@ -1,4 +1,5 @@
 import { valueAt } from '../base/json-object.ts';
+import { restoredByAnnotation } from './cluster/backup.ts';
 import { findCondition, type ObjectWithConditions } from './conditions.ts';
 import type { Instance } from './generated/instance.ts';
 import { musterGroup, type KubernetesObject } from './meta.ts';
@@ -14,10 +15,23 @@ import { inUseFinalizer } from './names.ts';
  * root disk may still use it.
  */
 export function isUseBlockedByDeletion(
-  { status }: Pick<Instance, 'status'>,
-  { metadata }: Pick<KubernetesObject, 'metadata'>,
+  instance: Pick<Instance, 'metadata' | 'status'>,
+  used: KubernetesObject,
 ): boolean {
-  return metadata.deletionTimestamp !== undefined && status?.imageDigest === undefined;
+  const isNew = instance.status?.imageDigest === undefined && !isRestoredIntoPool(instance, used);
+  return used.metadata.deletionTimestamp !== undefined && isNew;
+}
+
+/** A deleted pool stays for the disks in its trash, so it still takes them back. */
+export function isRestoredIntoPool(
+  { metadata }: Pick<KubernetesObject, 'metadata'>,
+  used: KubernetesObject,
+): boolean {
+  return (
+    used.kind === 'StoragePool' &&
+    metadata.annotations?.[restoredByAnnotation] !== undefined &&
+    !mayTearDown(used)
+  );
 }
 
 /** Whether a deleted object may be torn down: its controller has checked since the deletion that nothing refers to it. */

@@ -62,6 +62,10 @@ export interface Effect {
   readonly to?: string;
   /** Set on a `Stop` of traffic on this network: a NIC is cut off while its instance runs, or a forward stops serving. */
   readonly network?: string;
+  /** Set on the `Erase` of a root disk that its set has declared disposable. */
+  readonly isDisposable?: true;
+  /** Set on the `AtRisk` of an instance that loses a volume. */
+  readonly isDetach?: true;
   /** The changed object that leads to this effect, if it is another one. */
   readonly cause?: string;
 }
@@ -94,6 +98,18 @@ export interface Plan {
 
 export function severityOfEffects(types: readonly EffectType[]): PlanSeverity {
   return planSeverities.findLast((level) => types.some((type) => effectLevels[type] === level)) ?? 'none';
+}
+
+/** Counts the objects whose erasure is a loss. One that the caller may not read always is. */
+export function countLosses({ counts, objects }: Plan): number {
+  const disposable = objects.filter(({ effects }) => effects.some(({ isDisposable }) => isDisposable));
+  return (counts.Erase ?? 0) - disposable.length;
+}
+
+export function losesData(plan: Plan): boolean {
+  return (
+    countLosses(plan) > 0 || plan.objects.some(({ effects }) => effects.some(({ isDetach }) => isDetach))
+  );
 }
 
 export function exceedsSeverity(level: PlanSeverity, allowed: PlanSeverity): boolean {

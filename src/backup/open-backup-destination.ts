@@ -44,7 +44,17 @@ export async function openBackupDestination(
   signal: AbortSignal,
 ): Promise<BackupDestination> {
   const { spec, status } = schedule;
-  const { to, region, credentialsSecretName = '' } = spec;
+  const backupStore = await openScheduleStore(deps, schedule, signal);
+  const versionList = status?.versionList?.to === spec.to ? status.versionList : undefined;
+  const key = await readScheduleKey(deps, schedule, signal);
+  return { backupStore, key, unencryptedUntil: status?.unencryptedUntil, versionList };
+}
+
+export async function openScheduleStore(
+  deps: DestinationDeps,
+  { spec: { to, region, credentialsSecretName = '' } }: BackupSchedule,
+  signal: AbortSignal,
+): Promise<BackupStore> {
   refuseIfIsolated(`use ${to}`);
   if (!isBucket(to)) await deps.probeDirectory(to, signal);
   const resolved = isBucket(to) ? undefined : await deps.resolvePath(to, signal);
@@ -55,10 +65,7 @@ export async function openBackupDestination(
     const secretAccessKey = need('secretAccessKey');
     return { accessKeyId, secretAccessKey, sessionToken: find('sessionToken'), region };
   };
-  const backupStore = await openBackupStore(to, readAccess, resolved);
-  const versionList = status?.versionList?.to === to ? status.versionList : undefined;
-  const key = await readScheduleKey(deps, schedule, signal);
-  return { backupStore, key, unencryptedUntil: status?.unencryptedUntil, versionList };
+  return openBackupStore(to, readAccess, resolved);
 }
 
 export async function readScheduleKey(

@@ -20,6 +20,9 @@ export interface FinishedRun extends CompletedBackup {
   readonly tampering?: string | undefined;
 }
 
+/** What keeps a schedule from working, whatever its last run did. */
+export type ScheduleProblem = Omit<ConditionText, 'status'>;
+
 const maxNamed = 20;
 const dayMs = 86_400_000;
 
@@ -27,7 +30,12 @@ const dayMs = 86_400_000;
  * Returns the status of a schedule for which no backup is running on this member. If a backup is to start, the status
  * has `running` with this `id`. One run makes up for all missed times.
  */
-export function planSchedule(stored: BackupSchedule, id: string, nowMs: number): BackupScheduleStatus {
+export function planSchedule(
+  stored: BackupSchedule,
+  id: string,
+  nowMs: number,
+  problem?: ScheduleProblem,
+): BackupScheduleStatus {
   const { spec } = stored;
   const { running, ...status } = structuredClone(stored.status ?? {});
   // An interrupted backup is repeated only once, because the backup itself may be what kills its member.
@@ -35,9 +43,10 @@ export function planSchedule(stored: BackupSchedule, id: string, nowMs: number):
   if (running !== undefined)
     status.lastRun = endRun(running, 'Interrupted', 'its member stopped, or another took over', nowMs);
   const isDue = spec.suspend !== true && (isRepeated || Date.parse(status.nextRunAt ?? '') <= nowMs);
-  if (!isDue && (spec.run ?? status.request) === status.request) return complete(stored, status, nowMs);
+  if (!isDue && (spec.run ?? status.request) === status.request)
+    return complete(stored, status, nowMs, problem);
   const begun = { id, startedAt: formatTimestamp(nowMs), message: 'the store' };
-  return complete(stored, { ...status, request: spec.run, running: begun }, nowMs);
+  return complete(stored, { ...status, request: spec.run, running: begun }, nowMs, problem);
 }
 
 /** A schedule that was reconciled before formats were recorded stays Full until its spec says otherwise. */
@@ -163,6 +172,7 @@ function complete(
   { metadata, spec }: BackupSchedule,
   status: BackupScheduleStatus,
   nowMs: number,
+  problem?: ScheduleProblem,
 ): BackupScheduleStatus {
   const { schedule = '', suspend = false } = spec;
   if ((status.versionList?.to ?? spec.to) !== spec.to) {
@@ -179,7 +189,9 @@ function complete(
   status.overdueAt = format(
     after(after(Date.parse(status.lastComplete?.verifiedAt ?? metadata.creationTimestamp ?? ''))),
   );
-  reportCondition(metadata, status, readyCondition, describeReady({ spec, status }), nowMs);
+  const ready: ConditionText =
+    problem === undefined ? describeReady({ spec, status }) : { status: 'False', ...problem };
+  reportCondition(metadata, status, readyCondition, ready, nowMs);
   return status;
 }
 

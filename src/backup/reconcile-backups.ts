@@ -15,20 +15,28 @@ import type { EventRecorder } from '../runtime/record-event.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createWorkQueue, type WorkResult } from '../runtime/work-queue.ts';
 import { backupHeaderFormats, type BackupHeader } from './backup-index.ts';
+import { isBucket } from './backup-store.ts';
 import { nameBackup } from './catalog.ts';
+import { ensureMark, identifyDestination } from './destination-mark.ts';
 import {
   type LockRequest,
   type LockStatus,
   lockBackups,
   requireVersionedStore,
 } from './lock/lock-backups.ts';
-import { openBackupDestination, type DestinationDeps } from './open-backup-destination.ts';
+import {
+  openBackupDestination,
+  openScheduleStore,
+  readScheduleKey,
+  type DestinationDeps,
+} from './open-backup-destination.ts';
 import {
   chooseFormat,
   planSchedule,
   buildStatusAfterRun,
   buildStatusDuringRun,
   type FinishedRun,
+  type ScheduleProblem,
 } from './plan-schedule.ts';
 import { disksPerRepository } from './restic/assign-repositories.ts';
 import { runBackup } from './run-backup.ts';
@@ -52,6 +60,7 @@ const fieldManager = 'muster-backup';
 const longestRunMs = 7 * 24 * 3_600_000;
 // Caps the wait, because the host's clock may be changed meanwhile.
 const longestRestMs = 10 * 60_000;
+const recheckProblemMs = 30_000;
 const reportTries = 10;
 const reportAgainMs = 3_000;
 
@@ -85,16 +94,21 @@ async function reconcile(
   // Reads from the API, because a stale cache could start the same backup twice.
   const stored = await clusterApi.get(resource, { name }, signal);
   if (stored === undefined || stored.spec.member !== deps.member) return undefined;
+  const problem = await findProblem(deps, stored, signal);
+  const marked = problem === undefined && { markedDestination: identifyDestination(stored) };
+  const checked = { ...stored, status: { ...stored.status, ...marked } };
   const status = {
-    ...planSchedule(stored, nameBackup(name, clock.now()), clock.now()),
+    ...planSchedule(checked, nameBackup(name, clock.now()), clock.now(), problem),
     format: chooseFormat(stored),
   };
   await commit(clusterApi, { resource, stored, draft: { ...stored, status }, fieldManager }, signal);
   const { running, nextRunAt } = status;
-  if (running === undefined)
-    return nextRunAt === undefined
-      ? undefined
-      : { recheckMs: Math.min(Date.parse(nextRunAt) - clock.now(), longestRestMs) };
+  if (running === undefined) {
+    const restMs = problem === undefined ? longestRestMs : recheckProblemMs;
+    return {
+      recheckMs: nextRunAt === undefined ? restMs : Math.min(Date.parse(nextRunAt) - clock.now(), restMs),
+    };
+  }
   const outcome = await run(deps, { ...stored, status }, running, signal).catch((error: unknown) => {
     signal.throwIfAborted();
     return { failure: sanitizeAndTruncateLine(describeError(error), 1_000) };
@@ -107,6 +121,32 @@ async function reconcile(
     signal,
   );
   return { recheckMs: 0 };
+}
+
+/** Finds what would fail the next run or a restore, so that the schedule shows it long before. */
+async function findProblem(
+  deps: BackupDeps,
+  schedule: BackupSchedule,
+  signal: AbortSignal,
+): Promise<ScheduleProblem | undefined> {
+  const checks = {
+    KeyMissing: () => readScheduleKey(deps, schedule, signal),
+    // A directory is looked at only while it is new, so that a disk that sleeps between runs is not woken.
+    DestinationMissing: async () =>
+      isBucket(schedule.spec.to) ||
+      schedule.status?.markedDestination === identifyDestination(schedule) ||
+      ensureMark(schedule, await openScheduleStore(deps, schedule, signal), signal),
+  };
+  for (const [reason, check] of Object.entries(checks)) {
+    try {
+      await check();
+    } catch (error) {
+      signal.throwIfAborted();
+      if (isApiError(error)) throw error;
+      return { reason, message: sanitizeAndTruncateLine(describeError(error), 1_000) };
+    }
+  }
+  return undefined;
 }
 
 async function run(
@@ -122,6 +162,7 @@ async function run(
     status,
   } = stored;
   const place = { ...(await openBackupDestination(deps, stored, signal)), workDirectory };
+  await ensureMark(stored, place.backupStore, signal);
   const label: BackupHeader = {
     format: backupHeaderFormats[status?.format ?? 'Full'],
     id: running.id,

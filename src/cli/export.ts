@@ -8,7 +8,7 @@ import type { ClusterConnection } from './shared/cluster-connection.ts';
 import { toExportClient, findSubresource, rethrowAsUsageError } from './shared/export-routes.ts';
 import { openExport } from './import/open-export.ts';
 import { findScratchDirectory } from './import/scratch-file.ts';
-import { reportVolumes, requireWithVolumesFeature } from './instance/shared/attached-volumes.ts';
+import { readVolumeFlags, type VolumeFlags } from './instance/shared/attached-volumes.ts';
 import { getInstance } from './instance/shared/instance-access.ts';
 import { chooseOutputFile, openDraft } from './shared/output-file.ts';
 import { openQuietProgress } from './shared/progress-line.ts';
@@ -18,23 +18,13 @@ export async function exportInstance(
   connection: ClusterConnection,
   name: string,
   target: string | undefined,
-  {
-    instanceOnly = false,
-    withVolumes = false,
-  }: { readonly instanceOnly?: boolean; readonly withVolumes?: boolean },
+  { instanceOnly = false, ...flags }: VolumeFlags & { readonly instanceOnly?: boolean },
 ): Promise<void> {
   const file = await chooseOutputFile(target, `${name}.tar`);
-  const instance = await getInstance(connection, name);
-  if (withVolumes) await requireWithVolumesFeature(connection, 'export');
-  else
-    await reportVolumes(
-      connection,
-      instance,
-      'is not included; pass --with-volumes, or use "muster volume export" for it',
-    );
+  await getInstance(connection, name);
   await download(
     connection,
-    { of: { kind: 'Instance', name }, withSnapshots: !instanceOnly, withVolumes },
+    { of: { kind: 'Instance', name }, withSnapshots: !instanceOnly, withVolumes: readVolumeFlags(flags) },
     file,
   ).catch(rethrowAsUsageError);
 }
@@ -60,7 +50,7 @@ async function download(
 ): Promise<void> {
   const { endpoint, signal } = connection;
   const { of, withSnapshots, withVolumes } = order;
-  const query = `snapshots=${String(withSnapshots)}${withVolumes === true ? '&volumes=true' : ''}`;
+  const query = `snapshots=${String(withSnapshots)}${withVolumes === undefined ? '' : `&volumes=${withVolumes}`}`;
   try {
     await using draft = await openDraft(target);
     using progress = openQuietProgress();

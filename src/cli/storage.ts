@@ -1,5 +1,8 @@
+import { keyOf } from '../api/resource.ts';
+import { ignoreReasons } from '../api/api-error.ts';
+import { selectKeptItems } from '../api/storage/trash.ts';
 import { findCondition } from '../api/conditions.ts';
-import { storagePools } from '../api/generated/resources.ts';
+import { storagePools, trashItems } from '../api/generated/resources.ts';
 import type { StoragePool } from '../api/generated/storage-pool.ts';
 import { withMemberSize } from '../api/storage/pool-size.ts';
 import { formatTable } from '../base/format-table.ts';
@@ -133,6 +136,14 @@ function buildMemberPatch(
 }
 
 export async function deletePool(connection: ClusterConnection, name: string): Promise<void> {
+  const trash = await connection.clusterApi
+    .list(trashItems, {}, connection.signal)
+    .catch(ignoreReasons('Forbidden'));
+  const [item] = selectKeptItems(trash?.items ?? [], name);
+  if (item !== undefined)
+    throw new UsageError(
+      `storage pool "${name}" has disks in the trash, such as ${keyOf(item)}; wait for their expiry, or run "muster trash purge"`,
+    );
   await deleteObjects(connection, storagePools, [await getPool(connection, name)], {
     done: `Storage pool ${name} deleted`,
     refuse: ({ names }) => `storage pool "${name}" is used by ${names}; move, change or delete them first`,

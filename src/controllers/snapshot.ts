@@ -24,6 +24,7 @@ import type { ClusterApi } from '../runtime/cluster-api.ts';
 import type { InformerChange } from '../runtime/informer.ts';
 import { relatedKeys } from '../runtime/key-stream.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
+import { countWriters } from './views/carried-volumes.ts';
 import { enqueueOnMemberAvailability } from './views/wakers.ts';
 import type { ClusterView } from './views/cluster-view.ts';
 import { readIsDeclared } from './read-is-declared.ts';
@@ -31,9 +32,10 @@ import { readIsDeclared } from './read-is-declared.ts';
 type SnapshotDeps = KeepExpiredDeps & PlacementDeps & VolumeSnapshotsDeps;
 
 export function createSnapshotController(
-  { informers, indexes, hasMember, references }: ClusterView,
+  clusterView: ClusterView,
   tools: ControllerTools & { readonly clusterApi: ClusterApi },
 ): Controller {
+  const { informers, indexes, hasMember, references } = clusterView;
   const { instances, snapshots, storageVolumes } = informers;
   const { clock, clusterApi } = tools;
   const depsFor = (stored: Snapshot, { namespace = 'default' } = stored.metadata): SnapshotDeps => ({
@@ -51,6 +53,7 @@ export function createSnapshotController(
         return (
           isWritable(volume) &&
           volume?.status?.path !== undefined &&
+          countWriters(clusterView, volume) < 2 &&
           volume.status.member === instance.status?.member
         );
       });

@@ -1,5 +1,7 @@
 import { storagePools as resource } from '../api/generated/resources.ts';
 import type { StoragePool } from '../api/generated/storage-pool.ts';
+import { keyOf } from '../api/resource.ts';
+import { selectKeptItems } from '../api/storage/trash.ts';
 import {
   pruneRemovedMembersStep,
   type PruneRemovedMembersDeps,
@@ -8,6 +10,7 @@ import { inUseStep, inUseProtectionStep, type InUseDeps } from '../reconcilers/i
 import { poolOrNetworkReadyStep, type ReadyDeps } from '../reconcilers/created-on-members.ts';
 import { choosePoolKeeperStep } from '../reconcilers/storagepool/keeper.ts';
 import { poolHealthStep } from '../reconcilers/storagepool/healthy.ts';
+import { relatedKeys } from '../runtime/key-stream.ts';
 import { hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import { listMembersPendingCleanup } from './views/list-members-pending-cleanup.ts';
@@ -23,12 +26,17 @@ type StoragePoolDeps = PruneRemovedMembersDeps & InUseDeps & ReadyDeps;
 
 export function createStoragePoolController(clusterView: ClusterView, tools: ControllerTools): Controller {
   const { informers, references, listOnlineMembers } = clusterView;
-  const { storagePools, profiles } = informers;
+  const { storagePools, profiles, trashItems } = informers;
   const { clock } = tools;
+  // A deleted pool stays for as long as the trash has promised to keep a disk in it.
+  const listKeptItems = ({ metadata }: StoragePool): readonly string[] =>
+    metadata.deletionTimestamp === undefined
+      ? []
+      : selectKeptItems(trashItems.list(), metadata.name).map((item) => `trash item ${keyOf(item)}`);
   const depsFor = (pool: StoragePool): StoragePoolDeps => ({
     listOnlineMembers,
     hasMember: clusterView.hasMember,
-    listUsers: () => references.listUsers(resource, pool.metadata),
+    listUsers: () => [...references.listUsers(resource, pool.metadata), ...listKeptItems(pool)],
     listHolders: () => listMembersPendingCleanup(pool.status?.members, listOnlineMembers()),
   });
   return createController<StoragePool, StoragePoolDeps>(
@@ -50,6 +58,11 @@ export function createStoragePoolController(clusterView: ClusterView, tools: Con
         enqueueOnUsedByChange(clusterView, resource, clock),
         enqueueOnChange(profiles, storagePools, clock, { when: hasSpecChanged }),
         enqueueOnOtherUserChange(clusterView, resource, clock),
+        relatedKeys(trashItems, ({ before, after: item = before }) =>
+          storagePools.get(item?.spec.pool ?? '')?.metadata.deletionTimestamp === undefined
+            ? []
+            : [item?.spec.pool ?? ''],
+        ),
       ],
     },
     tools,

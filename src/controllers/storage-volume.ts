@@ -24,11 +24,15 @@ import {
 } from '../reconcilers/storagevolume/placement.ts';
 import { followHealedInstanceStep } from '../reconcilers/storagevolume/rescued.ts';
 import { markWatchScopeStep } from '../reconcilers/storagevolume/scope.ts';
+import {
+  recordSeveralWritersStep,
+  type SeveralWritersDeps,
+} from '../reconcilers/storagevolume/several-writers.ts';
 import { assignSharedVolumeStep, type AssignSharedVolumeDeps } from '../reconcilers/storagevolume/sharing.ts';
 import { relatedKeys, periodicKeys } from '../runtime/key-stream.ts';
 import { affectsDependents, hasSpecChanged } from '../runtime/what-changed.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
-import { listSameNamedVolumes } from './views/carried-volumes.ts';
+import { countWriters, listSameNamedVolumes } from './views/carried-volumes.ts';
 import { gatherMaintenanceInputs } from './views/maintenance-view.ts';
 import { findAllowedGroups } from './views/place-finder.ts';
 import { findSharedPool } from './views/shared-storage.ts';
@@ -46,6 +50,7 @@ import type { MovingDeps } from '../reconcilers/storagevolume/moving.ts';
 type StorageVolumeDeps = FollowMovedInstanceDeps &
   InUseDeps &
   MovingDeps &
+  SeveralWritersDeps &
   AssignSharedVolumeDeps &
   VolumeDeps;
 
@@ -75,6 +80,7 @@ export function createStorageVolumeController(clusterView: ClusterView, tools: C
       snapshots.get(formatKey({ namespace: metadata.namespace ?? 'default', name }))?.status?.member,
     findAnyMember: () => findAnyMember(informers, { metadata, spec }),
     listInstances: () => references.instancesOf(resource, metadata),
+    countWriters: () => countWriters(clusterView, { metadata }),
     getInstance: (name) => instances.get(formatKey({ ...metadata, name })),
     nowMs: () => clock.now(),
     listUsers: () => references.listUsers(resource, metadata),
@@ -84,7 +90,7 @@ export function createStorageVolumeController(clusterView: ClusterView, tools: C
     {
       resource,
       informer: storageVolumes,
-      metadataSteps: [inUseProtectionStep, volumeFinalizerStep],
+      metadataSteps: [inUseProtectionStep, volumeFinalizerStep, recordSeveralWritersStep],
       statusSteps: [
         markWatchScopeStep,
         followMovedInstanceStep,

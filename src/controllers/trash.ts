@@ -4,7 +4,6 @@ import { trashItems as resource } from '../api/generated/resources.ts';
 import type { TrashItem } from '../api/generated/trash-item.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { systemNamespace } from '../api/names.ts';
-import { mayTearDown } from '../api/pending-deletion.ts';
 import { keyOf } from '../api/resource.ts';
 import { nameOrphanedItem, readTrashDiskName, trashFinalizer, isStrayItem } from '../api/storage/trash.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
@@ -53,10 +52,9 @@ export function createTrashController(
     const { metadata, spec, status } = item;
     const pool = storagePools.get(spec.pool);
     const isMemberGone = spec.member !== undefined && members.get(spec.member) === undefined;
-    // A pool that is being deleted keeps its items for as long as it is in use. A stray uses it.
     const ending = isMemberGone
       ? `member ${spec.member}`
-      : !isStrayItem(item) && (pool === undefined || mayTearDown(pool))
+      : !isStrayItem(item) && pool === undefined
         ? `pool ${spec.pool}`
         : undefined;
     if (!isDeleting(metadata)) {

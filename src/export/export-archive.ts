@@ -1,6 +1,6 @@
 import { apiError } from '../api/api-error.ts';
 import { withoutVolumeSnapshots } from '../api/capture/consistency.ts';
-import { explainMissingVolumeSnapshot } from '../api/capture/with-volumes.ts';
+import { explainMissingVolumeSnapshot, includesVolumeSnapshots } from '../api/capture/with-volumes.ts';
 import { copyLabelsAndAnnotations } from '../api/copy-labels-and-annotations.ts';
 import { isTrue, findCondition } from '../api/conditions.ts';
 import { diskEntry, maxIndexBytes, snapshotEntry, type ExportIndex } from '../api/formats/export-index.ts';
@@ -27,8 +27,8 @@ import { formatIndex } from './index-entry.ts';
 export interface ExportRequest {
   readonly of: SnapshotOf;
   readonly withSnapshots: boolean;
-  /** Adds the instance's volumes, without their snapshots. */
-  readonly withVolumes?: boolean;
+  /** Adds the volumes that only the instance writes, without their snapshots. By default it does if there are any. */
+  readonly withVolumes?: boolean | undefined;
   /** The short name of a snapshot. The export then has the disk and settings of that time, and only earlier snapshots. */
   readonly at?: string | undefined;
   /** Where a packed disk is kept until its size is known. */
@@ -40,13 +40,14 @@ type Subject = Pick<ExportIndex, 'instance' | 'volume'>;
 /** Yields an export archive. The first chunk is empty, and signals that the API has authorized every step. */
 export async function* exportArchive(
   client: Client,
-  { of, withSnapshots, withVolumes = false, at, spoolDirectory }: ExportRequest,
+  { of, withSnapshots, withVolumes, at, spoolDirectory }: ExportRequest,
 ): AsyncGenerator<Buffer, void> {
   const all = withSnapshots || at !== undefined ? await listTaken(client, of) : [];
   const chosen = all.find((one) => shortNameOf(one) === at);
   if (at !== undefined && chosen === undefined)
     throw apiError('NotFound', `${describeSnapshotSource(of)} has no ready snapshot ${at}`);
-  const missing = withVolumes && chosen !== undefined ? explainMissingVolumeSnapshot(chosen) : undefined;
+  const missing =
+    withVolumes === true && chosen !== undefined ? explainMissingVolumeSnapshot(chosen) : undefined;
   if (missing !== undefined) throw apiError('BadRequest', missing);
   const subject = await readSubject(client, of, chosen);
   const earlier = chosen === undefined ? all : all.slice(0, all.indexOf(chosen));
@@ -54,9 +55,10 @@ export async function* exportArchive(
   const job = startJob(client, 'export');
   try {
     const now = chosen ?? (await takeTemporarySnapshot(job, of, withVolumes));
-    const whole = withVolumes
-      ? yield* exportVolumes(client, subject, now, spoolDirectory)
-      : { ...subject, capture: withoutVolumeSnapshots(now.status?.capture) };
+    const whole =
+      (withVolumes ?? includesVolumeSnapshots(now))
+        ? yield* exportVolumes(client, subject, now, spoolDirectory)
+        : { ...subject, capture: withoutVolumeSnapshots(now.status?.capture) };
     const exported = [];
     for (const one of taken) {
       const name = shortNameOf(one);

@@ -19,7 +19,7 @@ import {
 export async function takeTemporarySnapshot(
   job: RestoreJob,
   of: SnapshotOf,
-  withVolumes = false,
+  withVolumes: boolean | undefined,
 ): Promise<Snapshot> {
   const request = {
     purpose: 'export',
@@ -30,7 +30,7 @@ export async function takeTemporarySnapshot(
     {
       ...request,
       nowMs: nowUpperBound(job.own.clock ?? systemClock),
-      spec: withVolumes ? { withVolumes } : {},
+      spec: { withVolumes },
     },
     of,
   );

@@ -1,7 +1,7 @@
 import { ignoreReasons, isApiError } from '../api/api-error.ts';
 import { isLxdName, toLxdName, toObjectName } from '../api/formats/lxd-name.ts';
 import type { KubernetesObject } from '../api/meta.ts';
-import { defaultNamespace } from '../api/names.ts';
+import { defaultNamespace, lxdManager } from '../api/names.ts';
 import type { Resource } from '../api/resource.ts';
 import { asObject } from '../base/json-object.ts';
 import { mergeDiff } from '../runtime/commit.ts';
@@ -11,7 +11,6 @@ import { LxdError, notFound } from './reply.ts';
 
 type Client = Pick<Call, 'clusterApi' | 'listProjects' | 'namespace' | 'signal'>;
 
-const fieldManager = 'lxd-api';
 /** A name that does not match is reported as not found, and must not reach a path or a selector. */
 const possibleName = /^[a-z0-9][a-z0-9.:@-]{0,252}$/;
 
@@ -102,7 +101,13 @@ export async function changeObject<T extends KubernetesObject>(
       ...asObject(diff),
       metadata: { ...asObject(asObject(diff)['metadata']), resourceVersion },
     };
-    return client.clusterApi.mergePatch(resource, stored.metadata, patch, { fieldManager }, client.signal);
+    return client.clusterApi.mergePatch(
+      resource,
+      stored.metadata,
+      patch,
+      { fieldManager: lxdManager },
+      client.signal,
+    );
   });
 }
 

@@ -62,7 +62,7 @@ function takeSnapshot(facts: OperationFacts): Step {
     namespace: target.metadata.namespace ?? '',
     nowMs,
   };
-  const object = buildCapture({ ...request, spec: withVolumes === true ? { withVolumes } : {} }, of);
+  const object = buildCapture({ ...request, spec: { withVolumes: withVolumes === true } }, of);
   return {
     kind: 'create',
     object,

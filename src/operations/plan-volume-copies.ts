@@ -26,11 +26,13 @@ export function planVolumeCopies(facts: OperationFacts): Step | undefined {
   const { devices } = expandWithExistingProfiles(target as Instance, (name) =>
     profiles.find(({ metadata }) => metadata.name === name),
   ); // by admission
-  const attached = listWritableVolumes(devices).filter((name) => isWritable(find(name)));
+  const attached = listWritableVolumes(devices).filter(
+    (name) => isWritable(find(name)) && find(name)?.spec.shared !== true,
+  );
   const parts = listCapturedVolumes(snapshot);
   const missing = explainMissingVolumeSnapshot(snapshot);
   if (missing !== undefined) return fail('NoVolumes', missing);
-  // The copy gets the current devices, so it would share a volume that was attached since.
+  // The copy gets the current devices, so it would have a volume from another time.
   const late = attached.find((name) => !parts.some((part) => part.name === name));
   if (late !== undefined)
     return fail('NoVolumes', `volume ${late} was attached after the snapshot was taken`);

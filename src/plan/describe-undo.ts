@@ -6,7 +6,7 @@ import { isDiskMissing } from '../api/storage/describe-unusable-disk.ts';
 import { readRetentionHours } from '../api/storage/trash.ts';
 import type { StoreView } from '../apiserver/admission/store-view.ts';
 import { valueAt } from '../base/json-object.ts';
-import { findPool, isVolume, type Disk, findPoolMemberStatus } from './disk-places.ts';
+import { findPool, isVolume, type Disk, findPoolMemberStatus } from '../apiserver/admission/disk-places.ts';
 /** Returns what a Warning adds to the erasure of a disk: until when it can be undone, or why perhaps not. */
 export function describeUndo(
   before: StoreView,

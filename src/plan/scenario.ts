@@ -1,3 +1,7 @@
+import type { Instance } from '../api/generated/instance.ts';
+import { instances, instanceSets } from '../api/generated/resources.ts';
+import { findOwningSet } from '../api/instance/instance-set.ts';
+import { hasDisposableDisks } from '../api/instance/set-marks.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import type { Effect, PlannedObject } from '../api/plan.ts';
 import type { ObjectName, Resource } from '../api/resource.ts';
@@ -88,7 +92,11 @@ export class Scenario {
   /** Records the erasure of a disk, and the deadline for restoring it from the trash. */
   noteErasure(object: KubernetesObject, message: string, cause?: KubernetesObject): void {
     const undo = describeUndo(this.before, this.viewAfter(), object, this.#nowMs);
-    this.note(object, { type: 'Erase', message: message + undo }, cause);
+    // The set as it was before counts, so that one commit cannot both declare the disks disposable and erase them.
+    const owner = object.kind === instances.kind ? findOwningSet(object as Instance) : undefined; // its kind was checked
+    const set = owner && this.before.get(instanceSets, { ...object.metadata, name: owner.name });
+    const mark = set !== undefined && hasDisposableDisks(set.spec) && ({ isDisposable: true } as const);
+    this.note(object, { type: 'Erase', message: message + undo, ...mark }, cause);
   }
 
   /** Records an effect. An object has each type of effect once, and a later one of the same type only adds its fields. */
@@ -102,7 +110,11 @@ export class Scenario {
     // A second obstacle must not be attributed to the cause of the first.
     if (earlier?.type === 'Blocked' && earlier.cause !== undefined) return;
     if (earlier?.type === 'AtRisk' && !earlier.message.includes(effect.message))
-      effects[index] = { ...earlier, message: `${earlier.message}; ${effect.message}` };
+      effects[index] = {
+        ...earlier,
+        ...(effect.isDetach && { isDetach: true }),
+        message: `${earlier.message}; ${effect.message}`,
+      };
     else if (earlier !== undefined) effects[index] = { ...earlier, ...effect };
     else effects.push(cause === undefined ? effect : { ...effect, cause: describeRef(refOf(cause)) });
   }

@@ -79,7 +79,7 @@ const serveExport: Serve = async ({ clock, logger, spoolDirectory }, of, { query
   const chunks = exportArchive(client, {
     of,
     withSnapshots: snapshots !== 'false',
-    withVolumes: volumes === 'true',
+    withVolumes: volumes === undefined ? undefined : volumes === 'true',
     at,
     spoolDirectory,
   });

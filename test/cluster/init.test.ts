@@ -45,7 +45,7 @@ describe('cluster: muster init', function () {
   }
 
   async function init(member: LabMember, preseed: string): Promise<string> {
-    await mkdir(path.dirname(member.dataDirectory), { recursive: true, mode: 0o711 });
+    await mkdir(poolOf(member), { recursive: true, mode: 0o711 });
     const args = ['init', '--preseed', '-', '--data-dir', member.dataDirectory];
     const { code, stderr } = await run(member, args, preseed);
     assert.equal(code, 0, stderr);

@@ -32,7 +32,8 @@ for (const [pool, words, root] of [
     });
 
     it('leaves nothing on the host after the deletion', () => {
-      muster('delete web --force');
+      muster('delete web --force --purge');
+      muster('trash purge --all --yes');
       muster(`storage delete ${pool}`);
       run(`timeout 120 sh -c 'while [ -e ${dataDir}/pools/${pool}.img ]; do sleep 1; done'`);
       assert.equal(run('losetup; zpool list -H; ls /dev/mapper'), 'control\n');

@@ -22,7 +22,6 @@ export function buildScene(gitServer: string): readonly object[] {
       offlineThresholdSeconds: 11,
       healingThresholdSeconds: 11,
       gitServers: [gitServer],
-      trash: { retentionHours: 24 },
     }),
     build('StoragePool', 'second', { driver: 'dir' }),
     build('Network', 'net', {
@@ -96,7 +95,7 @@ export function buildSet({ replicas, release, strategy, hasStandby }: SetShape):
   };
   return build('InstanceSet', 'web', {
     replicas,
-    updateStrategy: { type: strategy },
+    updateStrategy: { type: strategy, ...(strategy === 'InPlace' && { onFailure: 'Restore' }) },
     progressDeadlineSeconds: 40,
     volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: { pool: 'local' } }],
     template: { metadata: { labels: served }, spec },

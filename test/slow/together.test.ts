@@ -136,7 +136,11 @@ describe('slow: features together', function () {
 
   it('lets an InstanceSet adopt the replicas left by a restore or by an orphaning deletion', async () => {
     const template = { spec: { image: 'busybox', boot: { stopSeconds: 0 } } };
-    const set = buildObject('InstanceSet', 'db', { replicas: 1, template });
+    const set = buildObject('InstanceSet', 'db', {
+      replicas: 1,
+      template,
+      updateStrategy: { type: 'Replace' },
+    });
     await cluster().apply(set);
     await muster('rollout status db');
     await inside('db-0', 'echo kept >/mark');

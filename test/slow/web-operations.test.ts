@@ -103,7 +103,11 @@ describe('the web page: daily operations', function () {
           apiVersion,
           kind: 'InstanceSet',
           metadata: { name: 'shop', namespace },
-          spec: { replicas: 1, updateStrategy: { type: 'InPlace' }, template: template(release) },
+          spec: {
+            replicas: 1,
+            updateStrategy: { type: 'InPlace', onFailure: 'Restore' },
+            template: template(release),
+          },
         });
       const readSpec = async () => (await cluster().get(instanceSets, 'shop', { namespace })).spec;
       await apply('one');

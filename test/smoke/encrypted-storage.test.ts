@@ -33,7 +33,11 @@ describe('smoke: a data directory and a pool on fscrypt', function () {
       apiVersion: storagePools.apiVersion,
       kind: storagePools.kind,
       metadata: { name },
-      spec: { driver: 'dir', members: [{ name: 'n1', source: `${directory}/mount/${source}` }] },
+      spec: {
+        driver: 'dir',
+        dir: { requiresSource: false },
+        members: [{ name: 'n1', source: `${directory}/mount/${source}` }],
+      },
     });
   const untilPool = (name: string, expected: RegExp) =>
     eventually(`pool ${name}`, 30_000, async () => {

@@ -69,6 +69,7 @@ describe('smoke: the trash of a new cluster', function () {
     await muster('rebuild --force web');
     await muster('trash restore --instance web --as copy');
     await untilReads('copy', '/mark', 'last\n');
+    await assert.rejects(shell('copy', 'rm /data/mark'), /Read-only/);
   });
 
   it('brings back an instance and its volume that Git has pruned, before or after the revert', async () => {
@@ -77,7 +78,7 @@ describe('smoke: the trash of a new cluster', function () {
     const repository = await server.create('shop');
     const devices = { data: { type: 'disk', disk: { volume: 'rows', path: '/data' } } } as const;
     const files = {
-      'a.json': { ...buildInstance('pruned'), spec: { image: 'busybox', rebuild: 'once', devices } },
+      'a.json': { ...buildInstance('pruned'), spec: { image: 'busybox', devices } },
       'v.json': {
         apiVersion: storageVolumes.apiVersion,
         kind: storageVolumes.kind,
@@ -95,10 +96,10 @@ describe('smoke: the trash of a new cluster', function () {
       '-p',
       JSON.stringify({ spec: { gitServers: [server.url] } }),
     ]);
-    await muster(`git add shop ${repository.url} --service-account git --prune All`);
+    await muster(`git add shop ${repository.url} --service-account git --prune All --hold None`);
     await waitUntilReady(cluster(), ['pruned']);
     await shell('pruned', 'echo pruned | tee /mark >/data/mark');
-    await muster('snapshot pruned whole --with-volumes');
+    await muster('snapshot pruned whole');
     const sync = async (change: Parameters<typeof repository.commit>[0]) => {
       await repository.commit(change);
       await muster('git sync shop');

@@ -25,7 +25,7 @@ describe('smoke: a rollout on the web page', function () {
         apiVersion,
         kind,
         metadata: { name: 'shop' },
-        spec: { replicas: 1, template: { spec: { image: 'busybox' } } },
+        spec: { replicas: 1, updateStrategy: { type: 'Replace' }, template: { spec: { image: 'busybox' } } },
       });
       const untilRevision = (revision: number) =>
         visit.see(visit.row('shop-0'), new RegExp(`shop-0\\s*${revision}\\s*Running\\s*Up to date`));

@@ -137,7 +137,14 @@ export async function startTestCluster(options: Omit<TestClusterOptions, 'prepar
     await writeContexts(cluster);
     await waitForMembers(cluster, options.members);
     if (options.hasTrash === false)
-      await cluster.kubectl(['patch', 'cluster', 'cluster', '--type=merge', '-p', '{"spec":{"trash":null}}']);
+      await cluster.kubectl([
+        'patch',
+        'cluster',
+        'cluster',
+        '--type=merge',
+        '-p',
+        '{"spec":{"trash":{"retentionHours":0}}}',
+      ]);
   } catch (error) {
     await cluster.printLogs();
     await cluster.remove();

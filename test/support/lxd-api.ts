@@ -3,7 +3,7 @@ import { request, type IncomingHttpHeaders, type IncomingMessage } from 'node:ht
 import { once } from 'node:events';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { profiles, storagePools } from '../../src/api/generated/resources.ts';
+import { clusters, profiles, storagePools } from '../../src/api/generated/resources.ts';
 import { parseJson } from '../../src/base/json-object.ts';
 import type { ClusterApi } from '../../src/runtime/cluster-api.ts';
 import { eventually } from './eventually.ts';
@@ -83,6 +83,7 @@ export async function startLxdMember(): Promise<LxdMember> {
       options,
       signal,
     );
+    assert(await api.get(clusters, { name: 'cluster' }, signal), 'the member has yet to create its Cluster');
     const metadata = { name: 'default', namespace: 'default' };
     await api.apply(profiles, { apiVersion, kind: 'Profile', metadata, spec: { devices } }, options, signal);
   });

@@ -44,8 +44,16 @@ export function proposeInstance(): Instance | undefined {
     apiVersion,
     kind,
     metadata: { name: `${stem}-${number}`, namespace },
-    spec: like === undefined ? spec : withoutMacAndIpAddresses(like.spec),
+    spec: like === undefined ? spec : withoutWritableVolumes(withoutMacAndIpAddresses(like.spec)),
   };
+}
+
+/** They hold the other instance's data. */
+function withoutWritableVolumes({ devices, ...spec }: Instance['spec']): Instance['spec'] {
+  const kept = Object.entries(devices ?? {}).filter(
+    ([, { disk }]) => disk?.volume === undefined || disk.readOnly === true,
+  );
+  return kept.length === 0 ? spec : { ...spec, devices: Object.fromEntries(kept) };
 }
 
 /** For a remote image such as `images:debian/13`, creates the Image first, as `muster launch` does. */

@@ -17,7 +17,7 @@ const layout: Layout = {
     spec(
       'updateStrategy.type',
       'Update strategy',
-      'Replace',
+      'InPlace',
       'Replace erases the root disks. InPlace keeps them.',
     ),
     spec('updateStrategy.maxUnavailable', 'Unavailable at once', 1, 'A number, or a share such as 25%.'),
@@ -28,11 +28,12 @@ const layout: Layout = {
   'Volumes and survival': [
     spec('volumeClaimTemplates', 'Volumes of each replica'),
     spec(
-      'updateStrategy.withVolumes',
-      'Roll back volumes',
-      false,
-      'With InPlace, a rollback restores them too.',
+      'updateStrategy.onFailure',
+      'After a failed rollout',
+      'Halt',
+      'Restore discards what the replicas have written meanwhile.',
     ),
+    spec('updateStrategy.withVolumes', 'Roll back volumes', true, 'Restore brings them back too.'),
     spec('mustSurvive', 'Must survive'),
   ],
 };

@@ -1,3 +1,4 @@
+import { restoresOnFailure } from '../instance/set-marks.ts';
 import { instanceProfiles, memberSettings } from '../defaults.ts';
 import type { Image } from '../generated/image.ts';
 import type { InstanceSet } from '../generated/instance-set.ts';
@@ -53,12 +54,7 @@ const finders: Readonly<
   ],
   InstanceSet: ({ spec }: InstanceSet, evaluate) => [
     ...evaluateInstance(spec.template.spec, evaluate),
-    ...flag(
-      evaluate.allowed,
-      'snapshots',
-      spec.updateStrategy?.type === 'InPlace',
-      'the snapshots of InPlace',
-    ),
+    ...flag(evaluate.allowed, 'snapshots', restoresOnFailure(spec), 'the snapshots of onFailure: Restore'),
   ],
   Profile: ({ spec }: Profile, { allowed }) => evaluateSettings(spec, allowed),
   Snapshot: (_snapshot, { allowed }) => flag(allowed, 'snapshots', true, 'a snapshot'),

@@ -203,6 +203,12 @@ fields:
       Instance: [spec.from, spec.moveToPool, spec.rebuild, spec.renamedFrom, spec.restore]
       StorageVolume: [spec.from, spec.restore]
 
+  - cause: SeveralWriters
+    by: the writers that it already has
+    writer: controller
+    paths:
+      StorageVolume: [spec.shared]
+
   - cause: ReplicatorRun
     by: its Replicator
     writer: controller

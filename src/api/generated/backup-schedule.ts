@@ -166,6 +166,10 @@ export interface BackupScheduleStatus {
    */
   unencryptedUntil?: string | undefined;
   /**
+   * Internal. The member and directory that have got the file .muster-backups. A run fails if that file is missing later, as when a disk is not mounted.
+   */
+  markedDestination?: string | undefined;
+  /**
    * When the next run is due, if that is within a year.
    */
   nextRunAt?: string | undefined;

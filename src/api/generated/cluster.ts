@@ -96,7 +96,7 @@ export interface ClusterSpec {
  */
 export interface ClusterTrash {
   /**
-   * How long a disk is kept. A change applies to disks that are erased afterwards. 0 or absent turns the trash off. A new cluster is created with 24.
+   * How long a disk is kept. A change applies to disks that are erased afterwards. 0 turns the trash off. Default 24.
    */
   retentionHours?: number | undefined;
 }

@@ -16,7 +16,7 @@ export interface InstanceSet {
  */
 export interface InstanceSetSpec {
   /**
-   * The number of instances, 0 to 1000. Lowering it deletes those with the highest numbers.
+   * The number of instances, 0 to 1000. Lowering it stops those with the highest numbers, and keeps their disks for a later scale-up. With the update strategy Replace, it deletes them.
    */
   replicas: number;
   template: InstanceSetTemplate;
@@ -35,7 +35,7 @@ export interface InstanceSetSpec {
    */
   minReadySeconds?: number | undefined;
   /**
-   * How long an updated instance may take to become ready. After that, InPlace rolls back, and Replace reports ProgressDeadlineExceeded and keeps waiting. Default 600.
+   * How long an updated instance may take to become ready. After that, the set reports ProgressDeadlineExceeded and keeps waiting, unless updateStrategy.onFailure is Restore. Default 600.
    */
   progressDeadlineSeconds?: number | undefined;
   /**
@@ -90,11 +90,15 @@ export interface InstanceSetMustSurvive {
  */
 export interface InstanceSetUpdateStrategy {
   /**
-   * Replace, the default: each instance is deleted with its root disk and recreated. InPlace: each instance is snapshotted, changed, and restarted if the change needs it. If one is not ready within progressDeadlineSeconds, every changed instance gets back its former spec and root disk, and the rollout stops. InPlace cannot change the image, the type or the pool.
+   * InPlace: each instance is changed, and restarted if the change needs it. It keeps its root disk, so the image, the type and the pool cannot change. Replace declares the root disks disposable: each instance is deleted and recreated. The default is like InPlace, but allows maxSurge and refuses a change of cloudInit, which would not run again.
    */
   type?: ('Replace' | 'InPlace') | undefined;
   /**
-   * With InPlace, the snapshots include each instance's writable volumes, and a rollback restores those too. Default false.
+   * What follows if an instance is not ready within progressDeadlineSeconds. Halt, the default: no other is changed until it is ready or the template changes. Restore: every changed instance gets back its former spec and disks, from a snapshot, and loses what it has written since.
+   */
+  onFailure?: ('Halt' | 'Restore') | undefined;
+  /**
+   * Whether Restore includes the volumes that only the instance writes, as it does by default. True also makes Restore the default of onFailure.
    */
   withVolumes?: boolean | undefined;
   /**
@@ -156,7 +160,7 @@ export interface InstanceSetStatus {
    */
   profileLimits?: InstanceSetStatusProfileLimit[] | undefined;
   /**
-   * The current number of instances.
+   * The current number of instances, without those that a scale-down has stopped.
    */
   replicas?: number | undefined;
   /**

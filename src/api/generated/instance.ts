@@ -422,7 +422,7 @@ export interface InstanceSnapshots {
    */
   expiry?: string | undefined;
   /**
-   * Scheduled snapshots include the instance's writable volumes, at the same instant. Default false.
+   * Scheduled snapshots include the volumes that only the instance writes. Default true.
    */
   withVolumes?: boolean | undefined;
   /**
@@ -1411,6 +1411,10 @@ export interface InstanceStatus {
       )
     | undefined;
   runLease?: InstanceStatusRunLease | undefined;
+  /**
+   * Internal. Changes whenever a standby copy or a cluster's backup takes the place of the disk, so that a VM gets a new generation ID.
+   */
+  setBackID?: string | undefined;
   /**
    * Internal. The last epoch that began from a standby copy. A member's disk from an earlier epoch may have newer writes, and is kept until an operator discards it.
    */

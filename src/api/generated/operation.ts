@@ -32,7 +32,7 @@ export interface OperationSpec {
     | 'Move';
   of: OperationOf;
   /**
-   * For Copy: also copies the instance's writable volumes, as NAME-VOLUME; default false. For Restore: brings back the snapshot's volumes too, all or none; default true for a snapshot that has volumes.
+   * For Copy: also copies the volumes that only the instance writes, as NAME-VOLUME; it attaches the others read-only. For Restore: brings back the snapshot's volumes too, all or none. Default true if there are such volumes, so a snapshot without them needs false.
    */
   withVolumes?: boolean | undefined;
   /**

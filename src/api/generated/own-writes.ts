@@ -27,6 +27,7 @@ export const ownWrites: readonly OwnWrite[] = [
   {"cause":"Refresh","by":"a Transfer that overwrote it","writer":"transfer","paths":{"Instance":[["spec"]],"StorageVolume":[["spec"]]}},
   {"cause":"TransferredMetadata","by":"a Transfer that overwrote it","writer":"transfer","repeat":"applies","paths":{"Instance":[["metadata","labels"],["metadata","annotations"]],"StorageVolume":[["metadata","labels"],["metadata","annotations"]]}},
   {"cause":"OriginalRequest","by":"the protection of a transferred disk","writer":"admission","paths":{"Instance":[["spec","from"],["spec","moveToPool"],["spec","rebuild"],["spec","renamedFrom"],["spec","restore"]],"StorageVolume":[["spec","from"],["spec","restore"]]}},
+  {"cause":"SeveralWriters","by":"the writers that it already has","writer":"controller","paths":{"StorageVolume":[["spec","shared"]]}},
   {"cause":"ReplicatorRun","by":"its Replicator","writer":"controller","paths":{"Transfer":[["spec","pool"],["spec","request"],["spec","withoutVolumes"]]}},
   {"cause":"Sharing","by":"the sharing of namespace default","writer":"controller","paths":{"Image":[["spec"],["metadata","annotations"]],"Profile":[["spec"],["metadata","annotations"]]}},
   {"cause":"Derived","by":"the object that it belongs to","writer":"controller","paths":{"NetworkPort":[["spec"],["metadata","labels"]],"Snapshot":[["spec","expiresAt"]]}},

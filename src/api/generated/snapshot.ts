@@ -31,7 +31,7 @@ export interface SnapshotSpec {
    */
   group?: string[] | undefined;
   /**
-   * Also takes a Snapshot of each writable volume of the instance, at the same instant. Those are restored and deleted together with this one. Default false. Cannot be changed.
+   * Also takes a Snapshot of each volume that only the instance writes, at the same instant. Those are restored and deleted together with this one. Default true if there is such a volume. Cannot be changed.
    */
   withVolumes?: boolean | undefined;
   /**

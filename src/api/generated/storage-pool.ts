@@ -88,7 +88,7 @@ export interface StoragePoolDir {
    */
   optionalQuotas?: boolean | undefined;
   /**
-   * A source in members must already exist, and stays when the pool is deleted. LXD's API sets it for a new pool that has a source. Default false: a missing directory is created.
+   * A source in members must already exist, and stays when the pool is deleted. With false, a missing directory is created, even where a disk should be mounted. Default true.
    */
   requiresSource?: boolean | undefined;
 }

@@ -3,7 +3,7 @@ import type { Condition, ObjectMeta } from '../meta.ts';
 import type { SnapshotCapture } from './snapshot.ts';
 
 /**
- * A disk that was erased, and can be restored until it expires. Members create these objects while spec.trash of the Cluster sets a retention. An Operation with the action RestoreTrash restores one, and deleting one erases its disk for good. The items of a deleted namespace are in muster-system.
+ * A disk that was erased, and can be restored until it expires. Members create these objects unless spec.trash of the Cluster turns that off. An Operation with the action RestoreTrash restores one, and deleting one erases its disk for good. The items of a deleted namespace are in muster-system.
  */
 export interface TrashItem {
   apiVersion: string;

@@ -7,7 +7,7 @@ import { instances, instanceSets, storageVolumes } from '../generated/resources.
 import type { StorageVolume } from '../generated/storage-volume.ts';
 import type { OwnerReference } from '../meta.ts';
 import { defaultNamespace } from '../names.ts';
-import { instanceSetLabel, restartedAnnotation, templateHashLabel } from './set-marks.ts';
+import { hasDisposableDisks, instanceSetLabel, restartedAnnotation, templateHashLabel } from './set-marks.ts';
 
 /** Names are derived from the ordinal, so that a replica cannot be created twice. */
 export function nameReplica({ metadata }: InstanceSet, ordinal: number): string {
@@ -156,7 +156,7 @@ export function asAdoptedReplica(set: InstanceSet, orphan: Instance): Instance |
   if (labels?.[instanceSetLabel] !== set.metadata.name || deletionTimestamp !== undefined) return undefined;
   if (!hasReplica(set, name) || ownerReferences.some(({ controller }) => controller === true))
     return undefined;
-  const isReplacing = set.spec.updateStrategy?.type !== 'InPlace' && set.spec.paused !== true;
+  const isReplacing = hasDisposableDisks(set.spec) && set.spec.paused !== true;
   if (isReplacing && readTemplateHash(orphan) !== hashTemplate(set)) return undefined;
   const owners = [...ownerReferences, ...(buildReplica(set, name).metadata.ownerReferences ?? [])];
   return { ...orphan, metadata: { ...orphan.metadata, ownerReferences: owners } };

@@ -2,12 +2,13 @@ import { findCondition, isTrue } from '../conditions.ts';
 import type { InstanceSet } from '../generated/instance-set.ts';
 import { readyCondition } from '../report-condition.ts';
 import { hashTemplate } from './instance-set.ts';
-import { retryAnnotation } from './set-marks.ts';
+import { hasDisposableDisks, restoresOnFailure, retryAnnotation } from './set-marks.ts';
 
 export const defaultDeadlineSeconds = 600;
 
 export interface RolloutSettings {
   readonly isInPlace: boolean;
+  readonly isRestoredOnFailure: boolean;
   readonly maxUnavailable: number;
   readonly maxSurge: number;
   readonly minReadyMs: number;
@@ -17,12 +18,13 @@ export interface RolloutSettings {
 
 /** The settings with their defaults, and with percentages resolved as for a Deployment. */
 export function rolloutSettings({ spec }: InstanceSet): RolloutSettings {
-  const { type, maxUnavailable = 1, maxSurge = 0 } = spec.updateStrategy ?? {};
+  const { maxUnavailable = 1, maxSurge = 0 } = spec.updateStrategy ?? {};
   const resolve = (value: number | string): number =>
     typeof value === 'number' ? value : (Number.parseInt(value, 10) * spec.replicas) / 100;
   const surge = Math.ceil(resolve(maxSurge));
   return {
-    isInPlace: type === 'InPlace',
+    isInPlace: !hasDisposableDisks(spec),
+    isRestoredOnFailure: restoresOnFailure(spec),
     maxUnavailable: Math.max(Math.floor(resolve(maxUnavailable)), surge === 0 ? 1 : 0),
     maxSurge: surge,
     minReadyMs: (spec.minReadySeconds ?? 0) * 1_000,

@@ -54,6 +54,11 @@ export function isUnmodifiedReplica({ metadata }: KubernetesObject, since: strin
   return since !== undefined && metadata.annotations?.[standbySinceAnnotation] === since;
 }
 
+/** Whether the replica has a later pass than the last one that its source knows of, as after the source's cluster was restored. */
+export function isAheadOfSource({ metadata }: KubernetesObject, copiedAt: string | undefined): boolean {
+  return Date.parse(metadata.annotations?.[replicatedAtAnnotation] ?? '') > Date.parse(copiedAt ?? '');
+}
+
 export interface Replication {
   readonly local: ReplicaMode | undefined;
   readonly remote: ReplicaMode | undefined;

@@ -533,6 +533,17 @@ old-name:
   meaning: >-
     The object's name in LXD or Incus.
 
+out-of-service:
+  part: label
+  setBy: user
+  on: Instance
+  guard: writer
+  copy: keep
+  restore: keep
+  meaning: >-
+    With `true`, no forward selects it and no budget counts it. An instance that is copied, imported or restored beside its
+    original gets it together with the original's labels. Remove it to put the instance into service.
+
 overruled:
   part: annotation
   setBy: internal
@@ -747,6 +758,16 @@ same-template:
   restore: keep
   meaning: >-
     `NEW=OLD` pairs of template hashes that differ only by a rename, which must not replace the replicas.
+
+scaled-down:
+  part: annotation
+  setBy: internal
+  on: Instance
+  guard: writer
+  copy: drop
+  restore: keep
+  meaning: >-
+    `true`: its InstanceSet has stopped it in a scale-down, and starts it again when it grows.
 
 schedule-before-restore:
   part: annotation

@@ -2,7 +2,7 @@ import type { DisruptionBudget } from '../generated/disruption-budget.ts';
 import type { Instance } from '../generated/instance.ts';
 import { findDisruptionClaim } from '../instance/claim.ts';
 import { isServingUndisrupted, isServing } from '../instance/is-ready.ts';
-import { matchesSelector } from '../label-selector.ts';
+import { selectsForService } from '../instance/out-of-service.ts';
 import { shouldRun } from '../instance/should-run.ts';
 
 const briefActions: ReadonlySet<string> = new Set(['Rebuild', 'Restart', 'Restore']);
@@ -26,17 +26,17 @@ export function computeBudgetMargin(budget: DisruptionBudget, instances: readonl
 
 /**
  * Returns how much interrupting the instance reduces the budget's margin, or undefined if the budget does not protect
- * it. An instance that is serving under a claim does not count towards the margin, but the claim's holder may never
- * stop it, so an overdrawn budget still protects it. The same holds for an instance that is being restarted, because it
+ * it. An instance that is serving under a claim, or with a spec that has just changed, does not count towards the margin.
+ * But neither may stop it, so an overdrawn budget still protects it. The same holds for an instance that is being restarted, because it
  * serves again by the time that its move begins.
  */
 export function findDisruptionCost(budget: DisruptionBudget, instance: Instance): 0 | 1 | undefined {
   if (!isCounted(budget, instance)) return undefined;
   if (isServingUndisrupted(instance)) return 1;
-  const { action } = findDisruptionClaim(instance) ?? {};
-  return action !== undefined && (isServing(instance) || briefActions.has(action)) ? 0 : undefined;
+  const { action = '' } = findDisruptionClaim(instance) ?? {};
+  return isServing(instance) || briefActions.has(action) ? 0 : undefined;
 }
 
 function isCounted({ spec }: DisruptionBudget, instance: Instance): boolean {
-  return shouldRun(instance) && matchesSelector(spec.selector, instance.metadata.labels ?? {});
+  return shouldRun(instance) && selectsForService(spec.selector, instance.metadata.labels ?? {});
 }

@@ -5,7 +5,7 @@ import { findCondition } from '../conditions.ts';
 import type { NetworkForwardHealthCheck, NetworkForward } from '../generated/network-forward.ts';
 import type { Network } from '../generated/network.ts';
 import { entriesMatchInstance } from '../instance/host-access.ts';
-import { matchesSelector } from '../label-selector.ts';
+import { selectsForService } from '../instance/out-of-service.ts';
 import { keyOf } from '../resource.ts';
 import type { PolicyNic } from './compiled-policy.ts';
 import { mapConfined } from '../../base/confine-error.ts';
@@ -117,7 +117,7 @@ export function targetsInstance(
 ): boolean {
   return spec.targets.some(
     ({ instance, instanceSelector }) =>
-      instance === name || (instanceSelector !== undefined && matchesSelector(instanceSelector, labels)),
+      instance === name || (instanceSelector !== undefined && selectsForService(instanceSelector, labels)),
   );
 }
 

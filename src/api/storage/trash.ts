@@ -19,12 +19,17 @@ export const skipTrashAnnotation = 'muster.dev/skip-trash';
 
 /** Returns 0 if the trash is off. */
 export function readRetentionHours(cluster: Cluster | undefined): number {
-  return cluster?.spec?.trash?.retentionHours ?? 0;
+  return cluster?.spec?.trash?.retentionHours ?? defaultRetentionHours;
 }
 
 /** The disk's present name in its pool. */
 export function readTrashDiskName({ spec, status }: TrashItem): string {
   return status?.disk ?? spec.disk;
+}
+
+/** Returns the items that keep a pool from going. */
+export function selectKeptItems(items: readonly TrashItem[], pool: string): readonly TrashItem[] {
+  return items.filter(({ metadata, spec }) => spec.pool === pool && metadata.deletionTimestamp === undefined);
 }
 
 export function sortTrashOldestFirst(items: readonly TrashItem[]): readonly TrashItem[] {

@@ -11,11 +11,13 @@ import type {
   WriteDeps,
 } from './admission-rule.ts';
 import { admitAttachments } from './attachments.ts';
+import { admitBackupKey } from './backup-key.ts';
 import { admitBackupRestore } from './backup-restore.ts';
 import { admitBackupSchedule } from './backup-schedule.ts';
 import { admitSourceBinding } from './bind-source.ts';
 import { admitCapacity } from './capacity.ts';
 import { admitDisruptionClaim } from './claim.ts';
+import { admitCopy } from './copy.ts';
 import { admitCrd } from './definition.ts';
 import { admitDevices } from './devices.ts';
 import { admitNewSnapshot, admitPlacedInstance } from './early-finalizers.ts';
@@ -74,6 +76,8 @@ import { admitTrashItem } from './trash-item.ts';
 import { markUnacceptedSettings } from './unaccepted.ts';
 import { admitFinishUpgrade } from './upgrade-hold.ts';
 import { admitVolumeMove } from './volume-move.ts';
+import { admitSnapshotVolumes } from './snapshot-volumes.ts';
+import { admitVolumeWriters } from './volume-writers.ts';
 import { admitVolumeSchedule, admitVolumeSize } from './volume.ts';
 import { admitBootAfter } from './boot-cycle.ts';
 import { admitEncryption } from './encryption.ts';
@@ -127,11 +131,13 @@ const rules: readonly AdmissionRule[] = [
   admitGitRepository,
   admitBackupRestore,
   admitBackupSchedule,
+  admitBackupKey,
   admitRestorePoint,
   admitTrashItem,
   admitSystemSnapshot,
   admitTemporarySnapshot,
   admitSnapshotSettings,
+  admitSnapshotVolumes,
   admitSpecRestore,
   admitCapturedVolumes,
   admitNotifier,
@@ -153,6 +159,7 @@ const rules: readonly AdmissionRule[] = [
   admitShutdown,
   admitVirtualAddress,
   admitFinishUpgrade,
+  admitCopy,
   admitDevices,
   admitAcl,
   admitSharedAcl,
@@ -168,6 +175,7 @@ const rules: readonly AdmissionRule[] = [
   admitExpiry,
   admitUploadMember,
   admitRestriction,
+  admitVolumeWriters,
   admitNewUser,
   // After the rules that would refuse the fields that it sets.
   admitSnapshotRename,

@@ -107,11 +107,11 @@ function warnOfTrash(store: StoreReader, { object }: PendingWrite): readonly str
   const { length } = viewStore(store)
     .list(trashItems)
     .filter(({ spec }) => (kind === members.kind ? spec.member : spec.pool) === name);
+  const fate =
+    kind === members.kind ? 'which cannot be restored afterwards' : 'and stays until that is empty';
   return length === 0
     ? []
-    : [
-        `${kind} ${name} has ${length} disk${length === 1 ? '' : 's'} in the trash, which cannot be restored afterwards`,
-      ];
+    : [`${kind} ${name} has ${length} disk${length === 1 ? '' : 's'} in the trash, ${fate}`];
 }
 
 /** A replica waits for a missing ACL that its NIC lists, but runs unfiltered without one that selects it by label. */

@@ -19,7 +19,9 @@ export function warnOfDetaching(store: StoreReader, { stored, object }: PendingW
   const after = object as unknown as Instance; // validated, and a Profile has the same devices
   const { namespace, deletionTimestamp } = after.metadata;
   const isDeletion = deletionTimestamp !== before.metadata.deletionTimestamp;
-  if (!isDeletion && isDeepStrictEqual(before.spec, after.spec)) return [];
+  // The change of a placed instance has its forecast.
+  if (!isDeletion && (before.status?.member !== undefined || isDeepStrictEqual(before.spec, after.spec)))
+    return [];
   const view = viewStore(store);
   const kept = isDeletion ? new Set() : listVolumes(view, after);
   return [...listVolumes(view, before)]

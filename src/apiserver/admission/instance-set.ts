@@ -59,10 +59,9 @@ function checkMayRollOut(
     });
   need('create', instances);
   if ((set.spec.volumeClaimTemplates ?? []).length > 0) need('create', storageVolumes);
-  if (rolloutSettings(set).isInPlace) {
-    need('patch', instances);
-    need('create', snapshots);
-  }
+  const { isInPlace, isRestoredOnFailure } = rolloutSettings(set);
+  if (isInPlace) need('patch', instances);
+  if (isRestoredOnFailure) need('create', snapshots);
 }
 
 function checkMayRestart(

@@ -1,6 +1,7 @@
 import { instances } from '../../api/generated/resources.ts';
 import { musterGroup, type KubernetesObject } from '../../api/meta.ts';
 import { controllersGroup, membersGroup } from '../../api/names.ts';
+import { isRestoredIntoPool } from '../../api/pending-deletion.ts';
 import { resourceOfKind } from '../../api/references/find-references.ts';
 import { listHeld } from '../../api/references/list-held.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
@@ -26,9 +27,10 @@ export const admitNewUser: AdmissionRule = (
   const view = viewStore(store);
   const doomed = listHeld(after)
     .filter((target) => !known.some((one) => one.kind === target.kind && one.name === target.name))
-    .find(
-      (target) => view.get(resourceOfKind(target.kind), target)?.metadata.deletionTimestamp !== undefined,
-    );
+    .find((target) => {
+      const used = view.get(resourceOfKind(target.kind), target);
+      return used?.metadata.deletionTimestamp !== undefined && !isRestoredIntoPool(after, used);
+    });
   if (doomed === undefined) return undefined;
   throw forbiddenWrite(
     kind,

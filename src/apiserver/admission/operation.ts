@@ -19,6 +19,7 @@ import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { checkRestore, listRestoreRights } from './restore-operation.ts';
 import { viewStore, type StoreView } from './store-view.ts';
+import { listOwnVolumes } from './volume-writers.ts';
 import { checkRestoredSettings } from './restored-settings.ts';
 
 /** The spec fields that each action accepts. Any other field would be ignored, so it is rejected. */
@@ -72,6 +73,7 @@ export const admitOperation: AdmissionRule = (request, deps) => {
           ...checkTarget(after, target, view),
           ...checkPools(after.spec, target, view),
           ...checkRestoredSettings(after, target, view),
+          ...checkOmittedVolumes(after, target, deps),
         ]
       : checkUpdate(before.spec, updated);
   if (causes.length > 0) throw invalidObject(served, place.name, causes);
@@ -89,17 +91,49 @@ export const admitOperation: AdmissionRule = (request, deps) => {
     object: {
       ...after,
       metadata: { ...after.metadata, finalizers },
-      spec: withDefaults(after, view),
+      spec: withDefaults(after, target, deps),
       status,
     },
   };
 };
 
-function withDefaults({ metadata, spec }: Operation, view: StoreView): OperationSpec {
-  if (spec.action !== 'Restore' || spec.request !== undefined) return spec;
-  return includesVolumeSnapshots(view.get(snapshots, { ...metadata, name: spec.snapshot ?? '' }))
-    ? { withVolumes: true, ...spec }
-    : spec;
+function withDefaults(
+  operation: Operation,
+  target: Instance | StorageVolume | undefined,
+  deps: WriteDeps,
+): OperationSpec {
+  const { spec } = operation;
+  const isWhole =
+    spec.action === 'Copy'
+      ? findOwnVolume(target, deps) !== undefined
+      : spec.action === 'Restore' && hasVolumeSnapshots(operation, deps);
+  return isWhole ? { withVolumes: true, ...spec } : spec;
+}
+
+/** The old root disk would be beside today's volume, which no database survives. */
+function checkOmittedVolumes(
+  operation: Operation,
+  target: Instance | StorageVolume | undefined,
+  deps: WriteDeps,
+): readonly StatusCause[] {
+  const { action, snapshot, withVolumes } = operation.spec;
+  const isAtRisk =
+    ['Copy', 'Restore'].includes(action) && snapshot !== undefined && withVolumes === undefined;
+  const volume = isAtRisk && !hasVolumeSnapshots(operation, deps) ? findOwnVolume(target, deps) : undefined;
+  if (volume === undefined) return [];
+  const problem = `snapshot ${snapshot} lacks volume ${volume}; set this to false (--without-volumes) to take only the root disk`;
+  return [fieldCause.required('spec.withVolumes', problem)];
+}
+
+function hasVolumeSnapshots({ metadata, spec }: Operation, { store }: WriteDeps): boolean {
+  return includesVolumeSnapshots(viewStore(store).get(snapshots, { ...metadata, name: spec.snapshot ?? '' }));
+}
+
+function findOwnVolume(
+  target: Instance | StorageVolume | undefined,
+  { store }: WriteDeps,
+): string | undefined {
+  return target?.kind === 'Instance' ? listOwnVolumes(store, target as Instance)[0] : undefined; // its kind was checked
 }
 
 /** Keeps `status.requester` immutable, because permission to write the status would otherwise allow acting as any user. */

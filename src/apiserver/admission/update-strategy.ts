@@ -85,7 +85,11 @@ export function checkInPlaceUpdate(set: InstanceSet, { get, list }: StoreView): 
   for (const replica of list(instances, namespace)) {
     if (findOwningSet(replica)?.uid !== uid || replica.metadata.deletionTimestamp !== undefined) continue;
     if (readTemplateHash(replica) === hash) continue;
-    const fields = listFixedFields(replica, updateReplica(set, replica).spec, getProfile);
+    const { spec } = updateReplica(set, replica);
+    const fields = [
+      ...listFixedFields(replica, spec, getProfile),
+      ...listFirstBootFields(set, replica, spec),
+    ];
     const problem = `cannot be changed in place on ${replica.metadata.name}; set ${path}.type to Replace, which erases the root disks`;
     if (fields.length > 0)
       return fields.map(([field, what]) =>
@@ -93,6 +97,17 @@ export function checkInPlaceUpdate(set: InstanceSet, { get, list }: StoreView): 
       );
   }
   return [];
+}
+
+/** cloud-init does not run again on a disk, so the change would reach no replica. An explicit `InPlace` accepts that. */
+function listFirstBootFields(
+  { spec }: InstanceSet,
+  replica: Instance,
+  after: InstanceSpec,
+): ReturnType<typeof listFixedFields> {
+  const isChanged =
+    replica.status?.imageDigest !== undefined && !isDeepStrictEqual(replica.spec.cloudInit, after.cloudInit);
+  return isChanged && spec.updateStrategy?.type === undefined ? [['cloudInit', 'the first boot']] : [];
 }
 
 function listFixedFields(

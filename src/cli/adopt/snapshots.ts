@@ -72,7 +72,7 @@ export async function snapshotAdoptedDisk(
     apiVersion,
     kind,
     metadata: nameSnapshotOf(disk, name),
-    spec: { of: snapshotOf(disk), description, expiresAt },
+    spec: { of: snapshotOf(disk), description, expiresAt, withVolumes: false },
   };
   await waitUntilTaken(adoption, await adoption.clusterApi.create(snapshots, wanted, adoption.signal));
 }

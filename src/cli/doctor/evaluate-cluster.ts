@@ -43,12 +43,7 @@ import { evaluateWitnesses } from './evaluate-witnesses.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 import { evaluatePlacementGroups } from './evaluate-placement-groups.ts';
 import { evaluateCeph } from './evaluate-ceph.ts';
-import {
-  evaluateBackups,
-  evaluateUpgrade,
-  evaluateTrash,
-  evaluateFeatureLevelHold,
-} from './evaluate-maintenance.ts';
+import { evaluateBackups, evaluateUpgrade, evaluateFeatureLevelHold } from './evaluate-maintenance.ts';
 import type { InstanceSet } from '../../api/generated/instance-set.ts';
 import { confineError } from '../../base/confine-error.ts';
 
@@ -104,7 +99,6 @@ export function evaluateCluster(reading: ClusterFacts): readonly Finding[] {
       : evaluateBackups(reading.backups.schedules, reading.backups.nowMs)),
     ...evaluateEach([...reading.instances, ...(reading.sets ?? [])], evaluateSurvivable),
     ...evaluatePlacementGroups(reading.placementGroups ?? []),
-    ...evaluateTrash(reading.cluster),
     ...evaluateFeatureLevelHold(reading.cluster, reading.members),
     ...evaluateUpgrade(reading.cluster, reading.members),
     ...evaluateEach(reading.others, evaluateHealth),

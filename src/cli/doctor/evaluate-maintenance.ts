@@ -13,7 +13,6 @@ import { findCondition } from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import type { Cluster } from '../../api/generated/cluster.ts';
 import type { Member } from '../../api/generated/member.ts';
-import { defaultRetentionHours } from '../../api/storage/trash.ts';
 import { bad, good, warning, type Finding } from './finding.ts';
 
 /** Having no schedule is a valid choice, so it is reported without a warning. */
@@ -100,16 +99,6 @@ function evaluateDrill({ metadata: { name }, status }: BackupSchedule): readonly
   if (last.state === 'Failed')
     return [bad(subject, message, `fix the problem, take a backup, then run: ${command}`)];
   return [last.state === 'Passed' ? good(subject, message) : warning(subject, message, command)];
-}
-
-/**
- * Reports that the trash is off, as it is in an upgraded cluster. This is not a warning, because that would change the
- * exit code for existing scripts.
- */
-export function evaluateTrash(cluster: Cluster | undefined): readonly Finding[] {
-  if (cluster === undefined || cluster.spec?.trash !== undefined) return [];
-  const help = `kubectl patch cluster cluster --type=merge -p '{"spec":{"trash":{"retentionHours":${defaultRetentionHours}}}}'`;
-  return [{ ...good('trash', 'it is off, so erased disks cannot be restored'), help }];
 }
 
 /** A hold follows every upgrade, so it is not a warning, which would change the exit code. */

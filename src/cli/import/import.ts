@@ -1,3 +1,4 @@
+import { chooseImportedLabels } from '../../restore/plan/beside-original.ts';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { parse } from 'node:path';
@@ -100,7 +101,8 @@ async function importInstance(
   const volumes = renamed.volumes.map((one) => ({ ...one, spec: fitVolume(one.spec, flags) }));
   const free = await freeAddresses(connection, specForImport(renamed.spec, 'import'));
   const { spec } = await place(connection, name, await applyOverrides(connection, free, flags), flags);
-  await upload(connection, { instance: { ...instance, name, spec } }, { ...archive, volumes });
+  const labels = await chooseImportedLabels(toExportClient(connection), instance);
+  await upload(connection, { instance: { ...instance, name, labels, spec } }, { ...archive, volumes });
 }
 
 function fitVolume(

@@ -1,3 +1,6 @@
+import { listWritableVolumes } from '../../api/capture/with-volumes.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { describeOutOfService } from '../../api/instance/out-of-service.ts';
 import { images, instances } from '../../api/generated/resources.ts';
 import { parseRemoteImageRef } from '../../api/image/remote-image-ref.ts';
 import { parseSnapshotArgument } from '../../api/storage/snapshot-names.ts';
@@ -7,7 +10,7 @@ import {
   buildMemberAndPoolChanges,
   type MemberAndPoolFlags,
 } from './shared/build-member-and-pool-changes.ts';
-import { reportVolumes, requireWithVolumesFeature } from './shared/attached-volumes.ts';
+import { readVolumeFlags, readExpandedInstance, type VolumeFlags } from './shared/attached-volumes.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { requireExisting } from './shared/require-existing.ts';
 import { withoutMacAndIpAddresses } from '../../api/instance/without-one-shot-requests.ts';
@@ -21,9 +24,7 @@ import { runOperation } from '../shared/run-operation.ts';
 
 const { apiVersion, kind } = instances;
 
-interface CopyFlags extends OverrideFlags, MemberAndPoolFlags {
-  readonly withVolumes?: boolean;
-}
+type CopyFlags = MemberAndPoolFlags & OverrideFlags & VolumeFlags;
 
 /** As in LXD, the copy is not started: the user may not want two identical instances to run at once. */
 export async function copyInstance(
@@ -42,6 +43,8 @@ export async function copyInstance(
     throw new UsageError(
       '--config, --device, --profile and --network are supported only within a namespace; the copy is stopped, so change it afterwards',
     );
+  if ((isElsewhere || hasLinkPrefix(source, name)) && flags.withoutVolumes === true)
+    throw new UsageError('--without-volumes is supported only within a namespace');
   if (isElsewhere)
     return transferToNamespace(connection, 'Copy', [source, name], { ...flags, targetProject });
   if (hasLinkPrefix(source, name)) return transferInstance(connection, 'Copy', [source, name], flags);
@@ -62,21 +65,16 @@ async function copyBeside(
     throw new UsageError(`instance "${name}" already exists`);
   const changed = await applyOverrides(connection, withoutMacAndIpAddresses(instance.spec), flags);
   const place = await buildMemberAndPoolChanges(connection, { ...instance, spec: changed }, flags);
-  const { withVolumes } = flags;
-  if (withVolumes === true) await requireWithVolumesFeature(connection, 'copy');
-  else
-    await reportVolumes(
-      connection,
-      instance,
-      `is not copied: ${name} uses the same one; pass --with-volumes to copy it`,
-    );
+  const withVolumes = readVolumeFlags(flags);
   const snapshot = await chooseSnapshot(connection, instance, word?.snapshot);
   const spec = { ...changed, ...place, running: false };
   // Validate the copy in a dry run first. The API's error names the field and the rule, which the message of a failed
   // Operation cannot.
   const trial = { ...spec, from: { kind: 'Snapshot', name: 'any' } } as const;
-  // With its own volumes, the copy differs from this spec.
-  if (withVolumes !== true)
+  // With volumes, the copy differs from this spec.
+  if (
+    listWritableVolumes((await readExpandedInstance(connection, { ...instance, spec })).devices).length === 0
+  )
     await clusterApi.create(
       instances,
       { apiVersion, kind, metadata: { namespace, name }, spec: trial },
@@ -86,7 +84,21 @@ async function copyBeside(
   const to = buildCopyTarget(instance, name, spec);
   await runOperation(connection, instance, { action: 'Copy', snapshot, to, withVolumes }, flags);
   if (flags.wait === false) return;
+  const copy = await getInstance(connection, name);
+  for (const note of describeCopy(copy, instance)) console.error(`note: ${note}`);
   console.error(`Instance ${name} copied from ${source}; "muster start ${name}" starts it`);
+}
+
+function describeCopy({ metadata, spec }: Instance, original: Instance): readonly string[] {
+  const readOnly = Object.entries(spec.devices ?? {}).flatMap(([device, { disk }]) =>
+    disk?.readOnly === true && original.spec.devices?.[device]?.disk?.readOnly !== true
+      ? (disk.volume ?? [])
+      : [],
+  );
+  return [
+    ...readOnly.map((volume) => `volume ${volume} is not copied, and is attached read-only`),
+    ...describeOutOfService(metadata.name, metadata.labels),
+  ];
 }
 
 /** `[IMAGE] INSTANCE`. As with deletion, a running instance requires `--force`. */

@@ -14,16 +14,15 @@ import { UsageError } from '../../base/usage-error.ts';
 import { findUsageHint } from '../program/lxc-words.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { runOperation } from '../shared/run-operation.ts';
-import { reportVolumes, requireWithVolumesFeature } from './shared/attached-volumes.ts';
+import { readVolumeFlags, reportVolumes, type VolumeFlags } from './shared/attached-volumes.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { explainSnapshot, getSnapshot, listSnapshots } from './shared/snapshot-access.ts';
 import { takeSnapshotOf, warnOfInconsistency } from './shared/take-snapshot.ts';
 import { waitForInstance } from './shared/wait-for-instance.ts';
 
-interface SnapshotFlags {
+interface SnapshotFlags extends VolumeFlags {
   readonly expiry?: string;
   readonly stateful?: boolean;
-  readonly withVolumes?: boolean;
 }
 
 /** The subcommands of `incus snapshot`. They are valid instance names too. */
@@ -33,7 +32,7 @@ export async function takeSnapshot(
   connection: ClusterConnection,
   name: string,
   given: string | undefined,
-  { expiry, stateful, withVolumes }: SnapshotFlags,
+  { expiry, stateful, ...flags }: SnapshotFlags,
 ): Promise<void> {
   const instance = await getInstance(connection, name).catch((error: unknown) => {
     if (!(error instanceof UsageError && incusWords.has(name))) throw error;
@@ -41,7 +40,6 @@ export async function takeSnapshot(
       `this command creates a snapshot: muster snapshot INSTANCE [NAME]\n${findUsageHint('snapshot')}`,
     );
   });
-  if (withVolumes === true) await requireWithVolumesFeature(connection, 'snapshot');
   if (stateful === true) requireMemory(instance);
   const snapshot = given ?? chooseName(await listSnapshots(connection, instance));
   requireDisk(instance);
@@ -50,12 +48,16 @@ export async function takeSnapshot(
     name: nameSnapshot({ instance: name, snapshot }),
     expiry,
     stateful,
-    withVolumes,
+    withVolumes: readVolumeFlags(flags),
   } as const;
   const taken = await takeSnapshotOf(connection, order);
-  const why =
-    withVolumes === true ? 'it is read-only, or not on its member' : 'pass --with-volumes to include it';
-  await reportVolumes(connection, instance, `is not in the snapshot; ${why}`, taken);
+  if (flags.withoutVolumes !== true)
+    await reportVolumes(
+      connection,
+      instance,
+      'is not in the snapshot; it is read-only, has other writers, or is not on its member',
+      taken,
+    );
   console.error(`Snapshot ${name}/${shortNameOf(taken)} created`);
 }
 
@@ -80,7 +82,7 @@ export async function restoreSnapshot(
   const found = await getSnapshot(connection, instance, snapshot);
   if (!isTrue(found.status, 'Ready')) throw new Error(`${name}/${snapshot}: ${explainSnapshot(found)}`);
   warnOfInconsistency(found);
-  const withVolumes = includesVolumeSnapshots(found) ? withoutVolumes !== true : undefined;
+  const withVolumes = withoutVolumes === true ? false : includesVolumeSnapshots(found) || undefined;
   await reportVolumes(
     connection,
     instance,

@@ -48,9 +48,10 @@ export function addGitCommands(program: Command): void {
       ]),
     )
     .addOption(
-      new Option('--hold <what>', 'which commits wait for approval; default none').choices([
+      new Option('--hold <what>', 'which commits wait for approval; default: those that lose data').choices([
         'DataLoss',
         'Disruption',
+        'None',
       ]),
     )
     .addOption(noWaitOption())

@@ -7,6 +7,7 @@ import {
   noWaitOption,
   targetProjectOption,
 } from './flags.ts';
+import { withoutVolumesOption } from './snapshot-commands.ts';
 
 /** Adds the commands that correspond to `lxc copy`, `move`, `rename` and `rebuild`. */
 export function addMoveCommands(program: Command): void {
@@ -21,10 +22,8 @@ export function addMoveCommands(program: Command): void {
       'storage pool for the root disk; between clusters or namespaces, also for its volumes',
     )
     .option('--refresh', 'between clusters: update an existing stopped copy')
-    .option(
-      '--with-volumes',
-      'also copy its writable volumes, as NAME-VOLUME; between clusters or namespaces, they are always copied',
-    )
+    .option('--with-volumes', 'also copy the volumes that only it writes, as NAME-VOLUME; the default')
+    .addOption(withoutVolumesOption())
     .option('--instance-only', 'between clusters or namespaces: omit its snapshots')
     .addOption(targetProjectOption())
     .addOption(listOption('-c, --config <key=value>', 'a setting to change'))

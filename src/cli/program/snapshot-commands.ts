@@ -18,8 +18,12 @@ export function addSnapshotCommands(program: Command): void {
     .option('--expiry <duration>', 'how long to keep it, such as 7d; default: forever')
     .option('--stateful', 'include the memory state of a running virtual machine')
     .addOption(
-      new Option('--with-volumes', 'include its writable volumes, at the same instant').conflicts('stateful'),
+      new Option(
+        '--with-volumes',
+        'include the volumes that only it writes, at the same instant; the default',
+      ).conflicts('stateful'),
     )
+    .addOption(withoutVolumesOption())
     .addOption(namespaceOption())
     .action(lazyClusterAction(async () => (await load()).takeSnapshot, instanceCommandMs));
   addNamespacedCommand(
@@ -28,7 +32,7 @@ export function addSnapshotCommands(program: Command): void {
     'restore an instance from a snapshot; the present disk goes to the trash, if that is on',
   )
     .option('--with-settings', 'also restore the settings that the instance had then')
-    .option('--without-volumes', 'restore only the root disk, although the snapshot has volumes')
+    .option('--without-volumes', 'restore only the root disk, and leave its volumes as they are')
     .action(lazyClusterAction(async () => (await load()).restoreSnapshot, instanceCommandMs));
   program
     .command('publish <instance>')
@@ -43,7 +47,8 @@ export function addSnapshotCommands(program: Command): void {
     .command('export <instance> [file]')
     .description('export an instance with its snapshots to a file, even while it runs')
     .option('--instance-only', 'omit its snapshots')
-    .option('--with-volumes', 'include its writable volumes, without their snapshots')
+    .option('--with-volumes', 'include the volumes that only it writes, without their snapshots; the default')
+    .addOption(withoutVolumesOption())
     .addOption(namespaceOption())
     .action(lazyClusterAction(async () => (await import('../export.ts')).exportInstance, maxTimeoutMs));
   program
@@ -64,4 +69,8 @@ export function addSnapshotCommands(program: Command): void {
     .action(
       lazyClusterAction(async () => (await import('../import/import.ts')).importAnyInstance, maxTimeoutMs),
     );
+}
+
+export function withoutVolumesOption(): Option {
+  return new Option('--without-volumes', 'take only the root disk').conflicts('withVolumes');
 }

@@ -7,7 +7,8 @@ import { findCondition, isTrue } from '../../api/conditions.ts';
 import { snapshots } from '../../api/generated/resources.ts';
 import type { Snapshot, SnapshotOf, SnapshotStatusCapture } from '../../api/generated/snapshot.ts';
 import {
-  createCopyNames,
+  hasSameContent,
+  nameSnapshotCopy,
   listTransferableSnapshots,
   overwrittenLabel,
   renameSnapshot,
@@ -114,9 +115,10 @@ export const fetchSourceSnapshots: Phase = async (context) => {
       await target.delete(snapshots, stale, context.status.requestedBy);
       return { waitsFor: `snapshot ${stale.metadata.name} to be deleted ${target.where}` };
     }
-    const nameCopy = createCopyNames(theirs, listTransferableSnapshots(ours, pair.copy, context.nowMs));
+    const copies = listTransferableSnapshots(ours, pair.copy, context.nowMs);
     for (const original of listTransferableSnapshots(theirs, pair.original, context.nowMs)) {
-      const name = nameCopy(original, renameSnapshot(original.metadata.name, pair.original, pair.copy));
+      const wanted = renameSnapshot(original.metadata.name, pair.original, pair.copy);
+      const name = nameSnapshotCopy(original, wanted, copies);
       const wait = await fetchOne(context, original, { name, of: pair.copy }, byName);
       if (wait?.isProblem === true) await requireSameStandby(context);
       if (wait !== undefined) return wait;
@@ -165,14 +167,12 @@ function evaluateFetched(
   original: Snapshot,
   found: Snapshot,
 ): PhaseWait | undefined {
-  const { spec, target } = context;
-  const isMove = spec.mode === 'Move';
-  const { name } = found.metadata;
-  const isSame = found.spec.from?.uid === original.metadata.uid;
-  if (!isSame && isMove && found.metadata.deletionTimestamp === undefined)
-    throw new TransferRefused(`there is another snapshot ${name} ${target.where}`);
-  const isDone = isSame ? found.status?.takenAt !== undefined : !isMove;
-  if (isDone) return undefined;
+  const { target } = context;
+  const { name, deletionTimestamp } = found.metadata;
+  const isSame = hasSameContent(found, original);
+  if (!isSame && deletionTimestamp === undefined)
+    throw new TransferRefused(`there is another snapshot ${name} ${target.where}; delete it`);
+  if (isSame && found.status?.takenAt !== undefined) return undefined;
   requireNotStalled(context, found);
   return buildWaitForReady(`snapshot ${name}`, target, found);
 }

@@ -4,7 +4,16 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { profiles, snapshots } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { isUnmodifiedReplica, replicaOfAnnotation, standbySinceAnnotation } from '../../api/link/replica.ts';
+import { keepCloudInitId } from '../../api/instance/cloud-init-id.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
+import { markOutOfService } from '../../api/instance/out-of-service.ts';
+import {
+  isAheadOfSource,
+  isUnmodifiedReplica,
+  replicatedAtAnnotation,
+  replicaOfAnnotation,
+  standbySinceAnnotation,
+} from '../../api/link/replica.ts';
 import {
   deriveInstanceCopySpec,
   deriveVolumeCopySpec,
@@ -125,13 +134,23 @@ async function ensureCopy(
   original: InstanceOrVolume,
   member: string | undefined,
 ): Promise<InstanceOrVolume> {
-  const { spec, status, run, stored, target } = context;
+  const { spec, status, run, stored, source, target } = context;
   const existing = await target.getDisk(pair.copy);
   if (existing !== undefined) return existing;
   const { labels, annotations } = copyLabelsAndAnnotations(original.metadata);
   const since = status.targetSince;
   const marks = since === undefined ? {} : { [standbySinceAnnotation]: since };
-  const metadata = { name: pair.copy.name, labels, annotations: { ...annotations, ...marks } };
+  const isBeside =
+    isInstance(original) && spec.mode === 'Copy' && spec.targetNamespace === stored.metadata.namespace;
+  const identity =
+    isInstance(original) &&
+    (spec.mode === 'Move' || spec.mode === 'Replicate') &&
+    keepCloudInitId(original, expandWithExistingProfiles(original, await source.readProfiles()).cloudInit);
+  const metadata = {
+    name: pair.copy.name,
+    labels: isBeside ? markOutOfService(labels) : labels,
+    annotations: { ...annotations, ...marks, ...identity },
+  };
   const destination = { existing: undefined, member, pool: spec.pool };
   const begun = { from: { kind: 'Transfer', name: stored.metadata.name }, hold: run } as const;
   const copy = isInstance(original)
@@ -161,7 +180,10 @@ async function prepareExisting(
   if (!isExpendable(context, pair, copy) && isDiskCreated(copy)) {
     if (isInstance(copy) && !isReportedStopped(copy))
       return { waitsFor: `${describeDisk(copy)} to stop ${target.where}` };
-    const wait = await keepOverwritten(context, pair, digestOf(status.targetSince ?? run, pair.original.uid));
+    const period = isAheadOfSource(copy, status.copiedAt)
+      ? copy.metadata.annotations?.[replicatedAtAnnotation]
+      : status.targetSince;
+    const wait = await keepOverwritten(context, pair, digestOf(period ?? run, pair.original.uid));
     if (wait !== undefined) return wait;
   }
   await (isInstance(copy)
@@ -180,7 +202,7 @@ function isExpendable(
   if (annotations[replicaOfAnnotation] !== original.uid) return false;
   return spec.mode === 'Refresh'
     ? annotations[standbySinceAnnotation] === undefined
-    : isUnmodifiedReplica(copy, status.targetSince);
+    : isUnmodifiedReplica(copy, status.targetSince) && !isAheadOfSource(copy, status.copiedAt);
 }
 
 async function keepOverwritten(

@@ -4,8 +4,9 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { isRenamePair } from '../../api/placement/is-renamed-from.ts';
 import { isVolumeOnOrMovingTo } from '../../api/placement/move.ts';
 import { reservationOfVolume, type Reservation } from '../../api/placement/reservations.ts';
-import { keyOf } from '../../api/resource.ts';
+import { formatKey, keyOf } from '../../api/resource.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
+import { listWriters } from '../../api/storage/volume-writers.ts';
 import type { ControllerInformers } from '../informers.ts';
 import type { References } from './references.ts';
 import { findSharedPool } from './shared-storage.ts';
@@ -68,4 +69,12 @@ export function listSameNamedVolumes(
         other.spec.pool === spec.pool &&
         nameInPool(other) === nameInPool(volume),
     );
+}
+
+export function countWriters(
+  { informers, references }: Sources,
+  { metadata }: Pick<StorageVolume, 'metadata'>,
+): number {
+  const getProfile = (name: string) => informers.profiles.get(formatKey({ ...metadata, name }));
+  return listWriters(metadata.name, references.instancesOf(storageVolumes, metadata), getProfile).length;
 }

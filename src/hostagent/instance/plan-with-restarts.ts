@@ -198,7 +198,9 @@ export function buildSpec({ stored, hostName, disk, rootfs, parts }: Described):
     limits: parts.limits,
     devices: parts.devices.map(({ spec }) => spec),
     ...(parts.machine === undefined ? {} : { machine: parts.machine }),
-    ...(parts.machine?.version === undefined ? {} : { diskId: predictDiskID(stored, disk) }),
+    ...(parts.machine?.version === undefined
+      ? {}
+      : { diskId: predictDiskID(stored, disk) + (status?.setBackID ?? '') }),
     ...(isStopStateful(stored) ? { keepsMemory: true } : {}),
     ...(parts.cpuModel === undefined ? {} : { cpuModel: parts.cpuModel }),
     ...(parts.isNesting ? { isNesting: true } : {}),

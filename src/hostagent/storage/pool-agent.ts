@@ -330,9 +330,12 @@ function roundUsage(
 function settingsOf(stored: StoragePool, { ceph: { configFile }, memberName }: PoolAgentDeps): PoolSettings {
   const { spec } = stored;
   const { btrfs, lvm, nfs, rsyncKiBPerSecond, takeOver, volumeSize, zfs } = spec;
-  // `requiresSource` does not apply to the default location, which Muster always creates.
-  const isDefault = findWantedSource(stored, memberName) === undefined;
-  const dir = isDefault ? spec.dir && { ...spec.dir, requiresSource: undefined } : spec.dir;
+  // A missing source is probably a disk that is not mounted. Muster creates only its own default location.
+  const isNamed = findWantedSource(stored, memberName) !== undefined;
+  const dir = {
+    ...spec.dir,
+    requiresSource: isNamed && spec.driver === 'dir' && spec.dir?.requiresSource !== false,
+  };
   const ceph = withManagedConfig(spec.ceph, configFile);
   const cephfs = withManagedConfig(spec.cephfs, configFile);
   return { btrfs, ceph, cephfs, dir, lvm, nfs, rsyncKiBPerSecond, takeOver, volumeSize, zfs };

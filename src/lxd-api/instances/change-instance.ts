@@ -166,6 +166,7 @@ async function restoreInstance(call: Call, instance: Instance, name: string): Pr
     action: 'Restore',
     snapshot: snapshot.metadata.name,
     withSettings: snapshot.spec.settings === undefined ? undefined : true,
+    withVolumes: false,
   });
   call.onFailure((lasting) => takeBackRestore(lasting, instance, operation));
   return startInstanceOperation(call, instance, 'Restoring snapshot', (lasting) =>

@@ -49,7 +49,12 @@ export async function copyInstance(call: Call, body: Body, empty: Instance): Pro
     await copyWithGrant(lasting, model, draft, (marks) =>
       needsTransfer
         ? startTransfer(lasting, original, describeTransfer(call, draft, isBare), marks)
-        : startCopy(lasting, original, { action: 'Copy', snapshot: snapshot?.metadata.name, to }, marks),
+        : startCopy(
+            lasting,
+            original,
+            { action: 'Copy', snapshot: snapshot?.metadata.name, to, withVolumes: false },
+            marks,
+          ),
     );
     const copy = await getObject(lasting, instances, to.name);
     const overrides =

@@ -1,3 +1,4 @@
+import { lxdManager } from '../../api/names.ts';
 import { randomBytes } from 'node:crypto';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
@@ -111,7 +112,9 @@ function createFromImage(call: Call, body: Body, draft: Instance): Reply {
       ...(image && { image: image.metadata.name, from: undefined }),
       ...(isMachine && { type: 'virtual-machine' as const }),
     };
-    const created = await lasting.clusterApi.create(instances, { ...draft, spec }, lasting.signal);
+    const created = await lasting.clusterApi.create(instances, { ...draft, spec }, lasting.signal, {
+      fieldManager: lxdManager,
+    });
     await grantNewHostAccess(lasting, [[undefined, created]]);
     await followCreation(lasting, created);
   });

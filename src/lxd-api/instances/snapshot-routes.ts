@@ -86,7 +86,7 @@ async function createSnapshot(call: Call): Promise<Reply> {
   const expiresAt =
     body.text('expires_at') === undefined ? await readDefaultExpiry(call, instance) : readExpiry(body);
   body.finish(body.json['disk_volumes_mode'] === 'root' ? ['disk_volumes_mode'] : []);
-  const spec = { of: { kind: 'Instance', name }, stateful, expiresAt } as const;
+  const spec = { of: { kind: 'Instance', name }, stateful, expiresAt, withVolumes: false } as const;
   const created = await createObject(call, snapshots, { name: nameSnapshotOf(spec.of, snapshot) }, { spec });
   return startInstanceOperation(call, instance, 'Snapshotting instance', (lasting) =>
     followSnapshot(lasting, created),

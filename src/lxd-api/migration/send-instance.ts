@@ -51,7 +51,7 @@ export async function sendInstance(
       await peer.sync(subresourcePath(instance.metadata, 'files', query));
     else {
       const job = startJob(moving, 'copy');
-      await takeTemporarySnapshot(job, buildTargetReference(instance))
+      await takeTemporarySnapshot(job, buildTargetReference(instance), false)
         .then(send)
         .finally(() => removeTemporarySnapshots(job));
     }

@@ -65,11 +65,10 @@ function buildUniformPool(
       'Only the keys "source" and "size" may differ between the members of a pool, and only for local drivers',
     );
   const members = specs.flatMap((spec) => spec.members ?? []);
-  const dir = { ...common.dir, requiresSource: true };
   const { source: _source, ...own } = [...configs.values()][0] ?? {};
   return annotateVerbatimConfig(
     rules,
-    { ...blank, spec: { ...common, ...(members.length > 0 && { members, ...(common.dir && { dir }) }) } },
+    { ...blank, spec: { ...common, ...(members.length > 0 && { members }) } },
     { ...shared, ...own },
   );
 }

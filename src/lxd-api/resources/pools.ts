@@ -1,9 +1,10 @@
 import { isTrue } from '../../api/conditions.ts';
-import { storagePools, storageVolumes } from '../../api/generated/resources.ts';
+import { storagePools, storageVolumes, trashItems } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
+import { selectKeptItems } from '../../api/storage/trash.ts';
 import type { Call, RouteGroup } from '../call.ts';
 import { pathOf, replyWithList } from '../collection.ts';
-import { changeObject, checkName, findObject, getObject, requireFreeName } from '../objects.ts';
+import { changeObject, checkName, findObject, getObject, listIfAllowed } from '../objects.ts';
 import { listUsablePools } from '../own-projects.ts';
 import { createdResponse, LxdError, notFound, syncResponse, type Reply } from '../reply.ts';
 import { replyWithEtag, buildPutAndPatchRoutes } from './requests.ts';
@@ -93,9 +94,19 @@ function viewPool(call: Call, pool: StoragePool, findUsers: FindUsers) {
   };
 }
 
+/** LXD has no trash, so a deleted pool that stays only for that is gone for its clients. */
+async function listViews(call: Call, findUsers: FindUsers) {
+  const deleted = new Set<string>();
+  const views = await listPoolOrNetworkViews(call, pools, (one) => {
+    if (one.metadata.deletionTimestamp !== undefined) deleted.add(one.metadata.name);
+    return viewPool(call, one, findUsers);
+  });
+  const findAllUsers = deleted.size === 0 ? findUsers : await readUsers(call);
+  return views.filter(({ name }) => !deleted.has(name) || findAllUsers(name).length > 0);
+}
+
 async function showPool(call: Call): Promise<Reply> {
-  const findUsers = await readUsers(call);
-  const views = await listPoolOrNetworkViews(call, pools, (one) => viewPool(call, one, findUsers));
+  const views = await listViews(call, await readUsers(call));
   const view = views.find(({ name }) => name === call.param('pool'));
   if (view === undefined) throw notFound('Storage pool');
   return replyWithEtag(view);
@@ -103,7 +114,7 @@ async function showPool(call: Call): Promise<Reply> {
 
 async function listPools(call: Call): Promise<Reply> {
   const findUsers = call.recursion === 0 ? () => [] : await readUsers(call);
-  const views = await listPoolOrNetworkViews(call, pools, (one) => viewPool(call, one, findUsers));
+  const views = await listViews(call, findUsers);
   return replyWithList(call, views, ({ name }) => pathOf(['storage-pools', name]));
 }
 
@@ -115,7 +126,13 @@ async function createPool(call: Call): Promise<Reply> {
   const config = body.values('config') ?? {};
   body.finish();
   if (driver === undefined) throw new LxdError(400, 'No driver provided');
-  await requireFreeName(call, storagePools, name, `Storage pool "${name}" already exists`);
+  const namesake = await findObject(call, storagePools, name);
+  if (namesake?.metadata.deletionTimestamp !== undefined)
+    throw new LxdError(
+      409,
+      `Storage pool "${name}" was deleted, and stays until its trash is empty; see "muster trash purge"`,
+    );
+  if (namesake !== undefined) throw new LxdError(409, `Storage pool "${name}" already exists`);
   const spec = { driver, description, ...(driver === 'dir' && { dir: { optionalQuotas: true } }) };
   const blank = buildObject(call, storagePools, { name }, { spec });
   const definition = { name, type: driver, config };
@@ -139,6 +156,9 @@ async function deletePool(call: Call): Promise<Reply> {
     return syncResponse();
   const pool = await getPool(call);
   await requireUnused(call, storagePools, pool, () => 'The storage pool is currently in use');
-  await removeAndWait(call, storagePools, pool);
+  const trash = await listIfAllowed({ ...call, namespace: '' }, trashItems);
+  if (selectKeptItems(trash ?? [], pool.metadata.name).length === 0)
+    await removeAndWait(call, storagePools, pool);
+  else await call.clusterApi.delete(storagePools, pool.metadata, {}, call.signal);
   return syncResponse();
 }

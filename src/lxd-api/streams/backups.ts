@@ -122,7 +122,12 @@ async function createBackup<T extends KubernetesObject>(
   body.finish(['expires_at', 'name', 'version']);
   const options = `export-${isAlone ? 'instance' : 'all'}-${compression}`;
   const of = { kind: resource.kind as SnapshotOf['kind'], name: subject.metadata.name }; // one of the two kinds of subjects
-  const spec = { of, description: lxdBackupDescriptionPrefix + options, expiresAt: readExpiry(body) };
+  const spec = {
+    of,
+    description: lxdBackupDescriptionPrefix + options,
+    expiresAt: readExpiry(body),
+    withVolumes: false,
+  };
   const snapshot =
     body.text('name') === undefined
       ? undefined
@@ -155,7 +160,11 @@ async function exportBackup<T extends KubernetesObject>(
   subjects: Subjects<T>,
 ): Promise<undefined> {
   const { subject, snapshot, content, compression } = await readOptions(call, subjects);
-  const query = { snapshots: String(content === 'all'), at: snapshot && shortNameOf(snapshot) };
+  const query = {
+    snapshots: String(content === 'all'),
+    volumes: 'false',
+    at: snapshot && shortNameOf(snapshot),
+  };
   const path = withQuery(`${resourcePath(subjects.resource, subject.metadata)}/export`, query);
   const archive = await sendStreamingRequest(call.endpoint, { method: 'GET', path }, call.signal);
   // Clients wait only briefly for the headers, and a snapshot may take long.

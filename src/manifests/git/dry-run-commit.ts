@@ -5,6 +5,7 @@ import {
 } from '../../api/access/admission-policy.ts';
 import { isApiError, limitRequiredCause } from '../../api/api-error.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
+import { secondWriterCause } from '../../api/storage/volume-writers.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
 import { hasSameDesiredState } from '../../runtime/commit.ts';
 import { formatKind, listKindsOfCrd } from '../kinds.ts';
@@ -37,6 +38,7 @@ export async function dryRunCommit(
   const expect = (planned: PlannedObject): void => {
     for (const thing of listBrought(planned)) coming.add(thing);
   };
+  const secondWriters: (readonly [namespace: string, problem: Diagnostic])[] = [];
   for (const planned of objects) {
     const known = findCachedApplyResult(deps, planned);
     if (known !== undefined && known.drift === undefined) continue;
@@ -50,11 +52,22 @@ export async function dryRunCommit(
     } catch (error) {
       if (noteSkipped(deps, planned, error)) continue;
       if (listLacking(planned.object, error).some((thing) => coming.has(thing))) expect(planned);
+      else if (isSecondWriter(error))
+        secondWriters.push([planned.object.metadata.namespace ?? '', toProblem(planned, error, signal)]);
       else problems.push(toProblem(planned, error, signal));
     }
     if (problems.length >= maxProblems) break;
   }
-  return problems;
+  // A later object may take the volume away from its present writer.
+  const lasting = secondWriters.filter(([namespace]) => !coming.has(`writers ${namespace}`));
+  return [...problems, ...lasting.map(([, problem]) => problem)].slice(0, maxProblems);
+}
+
+function isSecondWriter(error: unknown): boolean {
+  return (
+    isApiError(error) &&
+    error.status.details?.causes?.some(({ reason }) => reason === secondWriterCause) === true
+  );
 }
 
 /** Returns what this object provides that later objects of the commit may need. */
@@ -63,7 +76,10 @@ function listBrought({ resource: { plural }, object }: PlannedObject): readonly 
   const kinds = listKindsOfCrd(object).map((kind) => `kind ${formatKind(kind)}`);
   const limits = ['profiles', 'limitranges'].includes(plural) ? [`limits ${namespace}`] : [];
   const policies = changesPolicies.includes(plural) ? ['policies'] : [];
-  return [`${plural} ${namespace}/${name}`, ...kinds, ...limits, ...policies];
+  const writers = ['instances', 'profiles', 'storagevolumes'].includes(plural)
+    ? [`writers ${namespace}`]
+    : [];
+  return [`${plural} ${namespace}/${name}`, ...kinds, ...limits, ...policies, ...writers];
 }
 
 /**

@@ -1,7 +1,7 @@
 import { isApiError } from '../../api/api-error.ts';
 import { instances } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
-import type { Plan, PlanChange } from '../../api/plan.ts';
+import { countLosses, type Plan, type PlanChange } from '../../api/plan.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import type { Diagnostic } from '../../documents/document-error.ts';
@@ -120,7 +120,10 @@ function findLoss(plan: Plan): DataLoss | undefined {
   const { Erase: erasures = 0 } = plan.counts;
   if (erasures > 0) {
     const line = listLines(plan).find((one) => one.includes(': erase: ')) ?? 'an object that it may not read';
-    return { text: erasures === 1 ? line : `${line}, and ${erasures - 1} more` };
+    return {
+      text: erasures === 1 ? line : `${line}, and ${erasures - 1} more`,
+      isDisposable: countLosses(plan) === 0,
+    };
   }
   const deleted = plan.objects.find(
     ({ kind, effects }) => kind === instances.kind && effects.some(({ type }) => type === 'Delete'),

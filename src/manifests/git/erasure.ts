@@ -8,6 +8,8 @@ export interface DataLoss {
    * withheld, but only until the fetch has ended.
    */
   readonly hasNoDiskYet?: true;
+  /** Only the root disks of sets with the strategy Replace are erased. */
+  readonly isDisposable?: boolean;
 }
 
 /** A write that would erase data. */

@@ -1,13 +1,5 @@
 import type { GitRepository } from '../../api/generated/git-repository.ts';
-import {
-  describeCounts,
-  effectTypes,
-  exceedsSeverity,
-  severityOfEffects,
-  type EffectType,
-  type Plan,
-  type PlanSeverity,
-} from '../../api/plan.ts';
+import { describeCounts, effectTypes, losesData, severityOfEffects, type Plan } from '../../api/plan.ts';
 import { describeError } from '../../base/describe-error.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { findCachedApplyResult } from './apply-objects.ts';
@@ -15,10 +7,15 @@ import { listEffects, listLines, longestLine } from './plan-changes.ts';
 import { planWithPruning, type PlanPruningDeps } from './plan-pruning.ts';
 import type { ApprovalHold, EnforcedCommit } from './repository-state.ts';
 
-const allowedLevels: Readonly<Record<string, PlanSeverity>> = {
-  DataLoss: 'disruption',
-  Disruption: 'changes',
-};
+/** By default only a loss waits, because a held commit also delays the revocations in it. */
+function needsApproval(plan: Plan, hold: GitRepository['spec']['hold']): boolean {
+  if (hold === undefined) return losesData(plan);
+  if (hold === 'DataLoss') return losesData(plan) || plan.counts.AtRisk !== undefined;
+  return effectTypes.some(
+    (type) =>
+      plan.counts[type] !== undefined && ['data-loss', 'disruption'].includes(severityOfEffects([type])),
+  );
+}
 
 /** Returns why the commit has to wait for approval, if it does. A commit whose plan cannot be computed waits too. */
 export async function findApprovalHold(
@@ -27,17 +24,12 @@ export async function findApprovalHold(
   next: EnforcedCommit,
   signal: AbortSignal,
 ): Promise<ApprovalHold | undefined> {
-  const { hold = '', approvedCommit } = repository.spec;
-  const allowed = allowedLevels[hold];
+  const { hold, approvedCommit } = repository.spec;
   const commit = next.stored.content.commit.id;
-  if (allowed === undefined || commit === approvedCommit) return undefined;
+  if (hold === 'None' || commit === approvedCommit) return undefined;
   try {
     const plan = await requestPlan(deps, repository, next, signal);
-    const isHarmful = (type: EffectType): boolean => {
-      const level = severityOfEffects([type]);
-      return type === 'AtRisk' || (level !== 'failure' && exceedsSeverity(level, allowed));
-    };
-    if (!effectTypes.some((type) => plan.counts[type] !== undefined && isHarmful(type))) return undefined;
+    if (!needsApproval(plan, hold)) return undefined;
     return {
       commit,
       summary: describeCounts(plan.counts),

@@ -31,14 +31,15 @@ export function withholdErasure(
   // `approvedCommit` stays in the spec, but covers only the first apply of that commit, and no revert of later drift.
   const { hold, approvedCommit } = repository.spec;
   const isApproved = !kept.isApplied && approvedCommit === id;
-  return hold === undefined || isApproved || erasure.action === 'Delete' ? undefined : because('held');
+  const isHarmless = hold === 'None' || (hold !== 'Disruption' && erasure.loss.isDisposable === true);
+  return isHarmless || isApproved || erasure.action === 'Delete' ? undefined : because('held');
 }
 
 const causes: Readonly<Record<WithheldErasure['cause'], string>> = {
   awaitsFetch: 'a fetch has yet to confirm that the commit is the newest',
   fetchFailed: 'the commit may not be the newest, because the fetch has failed',
   notNewest: 'the commit is not the newest',
-  held: 'spec.hold is set; commit the change, or undo it by hand',
+  held: 'spec.hold forbids that; commit the change, or undo it by hand',
 };
 
 export function describeWithheld({ action, object, loss, cause }: WithheldErasure): string {

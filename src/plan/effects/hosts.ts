@@ -10,6 +10,7 @@ import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import type { ResolvedInputs } from '../../hostagent/instance/inputs/resolve-inputs.ts';
 import { isDeleting } from '../../reconcilers/finalizers.ts';
 import type { Scenario } from '../scenario.ts';
+import { forecastDetaches } from './detaches.ts';
 import { compareInputs, listNewInputProblems, readSecretAndConfigMapValues } from './input-effects.ts';
 import { readHostInstanceView, type HostInstanceView } from './host-instance-view.ts';
 import { forecastInstanceChange, listNicOutages } from './instance-effects.ts';
@@ -72,6 +73,7 @@ function followHost(
     set === undefined ? one : asRolledOut(one),
   );
   for (const effect of effects) noteEffect(scenario, instance, effect, cause);
+  forecastDetaches(scenario, before, after, cause);
   noteAwaitedNetworks(scenario, after);
   // A guest that boots again requests its addresses again.
   return effects.some(({ type }) => type === 'Restart') ? [] : noteOutages(scenario, before, after, cause);

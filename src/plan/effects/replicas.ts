@@ -50,6 +50,8 @@ export async function forecastInstanceSetRollouts(
     const writer = new ReplicaWriter(scenario, set, send);
     const plan = planReplicas(asResumed(scenario, set), listOwned(scenario, set));
     for (const instance of plan.remove) await writer.scaleDown(instance);
+    for (const { before, after } of plan.scale)
+      if (await writer.update(before, after)) inPlace.set(keyOf(after), set);
     for (const { before, after } of plan.replace) await writer.replace(before, after);
     for (const { before, after } of plan.update)
       if (await writer.update(before, after)) inPlace.set(keyOf(after), set);

@@ -13,7 +13,7 @@ import { findSubvolumeLoss } from '../../api/storage/subvolume-loss.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { predictCopy } from '../../operations/plan-copy.ts';
 import { volumesOf } from '../../reconcilers/instance/devices.ts';
-import { findPool, isVolume, type Disk } from '../disk-places.ts';
+import { findPool, isVolume, type Disk } from '../../apiserver/admission/disk-places.ts';
 import type { Scenario } from '../scenario.ts';
 import { expandProfilesInView } from './host-instance-view.ts';
 

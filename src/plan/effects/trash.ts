@@ -20,7 +20,12 @@ import {
 } from '../../api/storage/trash-drops.ts';
 import type { StoreView } from '../../apiserver/admission/store-view.ts';
 import { volumesOf } from '../../reconcilers/instance/devices.ts';
-import { findPool, isVolume, type Disk, findPoolMemberStatus } from '../disk-places.ts';
+import {
+  findPool,
+  isVolume,
+  type Disk,
+  findPoolMemberStatus,
+} from '../../apiserver/admission/disk-places.ts';
 import type { Scenario } from '../scenario.ts';
 import { expandProfilesInView } from './host-instance-view.ts';
 interface Need {

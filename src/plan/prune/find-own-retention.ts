@@ -22,10 +22,9 @@ export interface RetentionInputs extends Settings {
 
 const pruneAnnotation = 'muster.dev/prune';
 
-/** Whether the object may be pruned although a revert would not bring all of it back. A directory of manifests always allows that. */
+/** Whether the object may be pruned although a revert would not bring all of it back. */
 export function isLossAccepted({ repository }: Settings, { metadata }: KubernetesObject): boolean {
-  if (repository === undefined) return true;
-  return repository.spec.prune === 'All' || metadata.annotations?.[pruneAnnotation] === 'always';
+  return repository?.spec.prune === 'All' || metadata.annotations?.[pruneAnnotation] === 'always';
 }
 
 export function findOwnRetention(settings: RetentionInputs, live: KubernetesObject): Retention | undefined {
@@ -51,9 +50,9 @@ export function findOwnRetention(settings: RetentionInputs, live: KubernetesObje
 }
 
 export function findExemption({ repository }: Settings, { metadata }: KubernetesObject): string | undefined {
-  if (repository === undefined) return undefined;
   const desired = metadata.annotations?.[pruneAnnotation];
-  if (desired === undefined) return repository.spec.prune === 'Nothing' ? 'spec.prune is Nothing' : undefined;
+  if (desired === undefined)
+    return repository?.spec.prune === 'Nothing' ? 'spec.prune is Nothing' : undefined;
   // Any other value spares the object, so that a typo cannot delete it.
   return desired === 'always' ? undefined : `it has the annotation ${pruneAnnotation}`;
 }

@@ -5,6 +5,7 @@ import { defaultNamespace } from '../../api/names.ts';
 import type { Effect } from '../../api/plan.ts';
 import { findRemovalRule } from '../../api/removal/find-removal-rule.ts';
 import { viewStore, type StoreView } from '../../apiserver/admission/store-view.ts';
+import { valueAt } from '../../base/json-object.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { formatRef, keyOfObject, refOf, type ObjectRef } from '../../manifests/object-ref.ts';
 import { listRemovedObjects } from '../../manifests/plan-directory.ts';
@@ -145,6 +146,8 @@ export class PruningJudgement implements PruneJudge {
 
   /** The deletion follows in a sync that nobody approves, so the commit's plan has to show its harm. */
   #findLaterEffect({ object, dependents }: Candidate, hold: Hold | undefined): Effect | undefined {
+    // A rename passes the disk on.
+    if (valueAt(hold?.holder, ['spec', 'renamedFrom']) === object.metadata.name) return undefined;
     const holds = findRemovalRule(object)?.holds;
     const isLost = holds !== 'request' && describeLoss(object) !== undefined;
     if (isLost || this.#findLost(object, dependents) !== undefined)

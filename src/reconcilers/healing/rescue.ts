@@ -56,6 +56,7 @@ export function reassignForHealing(
   status.healed = { from, epoch, at: formatTimestamp(nowMs), disk, copiedAt };
   if (disk === 'Standby') {
     status.setBackEpoch = epoch;
+    status.setBackID = `${epoch}-${nowMs}`;
     status.standby = locateStandbyCopy(status.standby);
   }
   status.state = 'Pending';

@@ -10,6 +10,7 @@ import { readyCondition } from '../../api/report-condition.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { sha256Hex } from '../../base/sha256-hex.ts';
 import { isDeleting } from '../finalizers.ts';
+import { blocked } from '../step.ts';
 import {
   chooseReplicasToDisrupt,
   hasDurationElapsed,
@@ -92,6 +93,7 @@ export function planInPlace(situation: RolloutInput, stored: Rollout): RolloutSt
       `${replica.metadata.name} was not ready within ${settings.deadlineMs / 1_000}s: ${findNotReadyReason(replica) ?? ''}`,
       1_000,
     );
+    if (!settings.isRestoredOnFailure) return halt(situation, rollout, steps, message);
     const replicas = steps.flatMap(({ record }) => (record === undefined ? [] : withoutTimes(record)));
     const outcome = waitingOutcome('RollingBack', `rolling back: ${message}`, timedRecheckMs);
     return { writes: [], outcome, rollout: { ...rollout, phase: 'RollingBack', message, replicas } };
@@ -131,6 +133,21 @@ export function planInPlace(situation: RolloutInput, stored: Rollout): RolloutSt
   };
 }
 
+/** Begins no other change. The rollout goes on when the replica becomes ready, or gets another template. */
+function halt(
+  { set }: RolloutInput,
+  rollout: Rollout,
+  steps: readonly ReplicaStep[],
+  message: string,
+): RolloutStep {
+  const advice = `change the template, or run "muster rollout undo ${set.metadata.name}"`;
+  return {
+    writes: steps.flatMap(({ write }) => write ?? []),
+    outcome: blocked('ProgressDeadlineExceeded', `the rollout has halted: ${message}; ${advice}`, true),
+    rollout: { ...rollout, replicas: steps.flatMap(({ record }) => record ?? []) },
+  };
+}
+
 function planReplica(
   situation: RolloutInput,
   rollout: Rollout,
@@ -152,7 +169,9 @@ function planReplica(
     object: markChangedByRollout(target, rollout),
   };
   const change = { replica, record: withoutTimes(record), activity: `changing ${record.name}`, write };
-  return isChanged ? change : (planSnapshot(situation, rollout, replica, record) ?? change);
+  return isChanged || !situation.settings.isRestoredOnFailure
+    ? change
+    : (planSnapshot(situation, rollout, replica, record) ?? change);
 }
 
 /** Records a replica created during the rollout. It has no snapshot, so a rollback only gives it the last stable spec. */

@@ -8,6 +8,7 @@ import { readyCondition, servingCondition } from '../../api/report-condition.ts'
 import { isDeleting } from '../finalizers.ts';
 import { blocked, type Outcome } from '../step.ts';
 import { isAvailable, shouldServe } from './replica-state.ts';
+import { isScaledDown } from './scale-down.ts';
 import { timedRecheckMs, waitingOutcome, type RolloutInput } from './rollout-step.ts';
 
 type Moment = Pick<RolloutInput, 'nowMs' | 'set' | 'settings'>;
@@ -37,7 +38,9 @@ export function chooseReplicasToDisrupt(
   busyCount: number,
 ): readonly Instance[] {
   const claimed = listClaimedReplicas(candidates);
-  const slots = settings.maxUnavailable + surgeCount - plan.create.length - busyCount - claimed.length;
+  const returning = plan.scale.filter(({ after }) => !isScaledDown(after));
+  const slots =
+    settings.maxUnavailable + surgeCount - plan.create.length - returning.length - busyCount - claimed.length;
   return candidates
     .filter((one) => !claimed.includes(one))
     .toSorted((a, b) => Number(isAvailable(set, a)) - Number(isAvailable(set, b)))

@@ -11,9 +11,11 @@ import {
 } from '../../api/instance/instance-set.ts';
 import { restartedAnnotation } from '../../api/instance/set-marks.ts';
 import { hasRolloutFailed, rolloutSettings } from '../../api/instance/rollout.ts';
+import { shouldRun } from '../../api/instance/should-run.ts';
 import { updateReplica } from '../../api/instance/update-replica.ts';
 import { isDeleting } from '../finalizers.ts';
 import { shouldServe, withAnnotations } from './replica-state.ts';
+import { isScaledDown, scaleDown, scaleUp } from './scale-down.ts';
 
 export interface ReplicaChange {
   readonly before: Instance;
@@ -25,6 +27,8 @@ export interface ReplicasPlan {
   /** The replicas to create, including those that are being deleted and will be recreated. */
   readonly create: readonly Instance[];
   readonly remove: readonly Instance[];
+  /** The replicas that a scale-down stops, and those that a scale-up starts again. */
+  readonly scale: readonly ReplicaChange[];
   /** The replicas that are deleted with their root disks, and created again. */
   readonly replace: readonly ReplicaChange[];
   /** The replicas that are changed in place, and restarted if their member reports that the change needs it. */
@@ -50,7 +54,8 @@ export function planReplicas(set: InstanceSet, owned: readonly Instance[]): Repl
     owned.filter((one) => !isDeleting(one.metadata)).map((one) => [one.metadata.name, one]),
   );
   const names = new Set(listNames(set, 0, replicas));
-  const kept = [...names].flatMap((name) => live.get(name) ?? []).toReversed();
+  const wanted = [...names].flatMap((name) => live.get(name) ?? []).toReversed();
+  const kept = wanted.filter((one) => !isScaledDown(one));
   const missing = [...names].filter((name) => !live.has(name));
   const outdated = isHeld ? [] : kept.filter((one) => readTemplateHash(one) !== hash);
   const replace = isInPlace
@@ -61,17 +66,33 @@ export function planReplicas(set: InstanceSet, owned: readonly Instance[]): Repl
   const restart = kept.filter(
     (one) => !paused && !replaced.has(one) && isRestartDue(restartedAt, one) && shouldServe(one),
   );
+  const extra = [...live.values()].filter(
+    (one) => !names.has(one.metadata.name) && !(paused && isSurge(set, one)),
+  );
+  // One that has no member yet has no disk either.
+  const retained = extra.filter(
+    (one) =>
+      isInPlace &&
+      (one.status?.member ?? one.status?.imageDigest) !== undefined &&
+      one.metadata.annotations?.[surgeAnnotation] === undefined,
+  );
+  // It starts with the present template, as a new replica would.
+  const refresh = (one: Instance): Instance => (isInPlace ? updateReplica(source, one) : one);
   return {
     create: missing.map((name) => buildReplica(source, name)),
-    remove: [...live.values()].filter(
-      (one) => !names.has(one.metadata.name) && !(paused && isSurge(set, one)),
-    ),
+    remove: extra.filter((one) => !retained.includes(one)),
+    scale: [
+      ...retained
+        .filter((one) => !isScaledDown(one) || shouldRun(one))
+        .map((before) => ({ before, after: scaleDown(before) })),
+      ...wanted.filter(isScaledDown).map((before) => ({ before, after: scaleUp(source, refresh(before)) })),
+    ],
     replace,
     update,
     restart,
     volumes: missing.flatMap((name) => buildVolumes(set, name)),
-    surge: listNames(set, replicas, Math.min(maxSurge, replace.length + restart.length)).map((name) =>
-      withAnnotations(buildReplica(set, name), { [surgeAnnotation]: 'true' }),
+    surge: listNames(set, replicas, Math.min(maxSurge, replace.length + update.length + restart.length)).map(
+      (name) => withAnnotations(buildReplica(set, name), { [surgeAnnotation]: 'true' }),
     ),
   };
 }

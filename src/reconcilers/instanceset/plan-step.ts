@@ -9,6 +9,7 @@ import type {
 import type { Instance } from '../../api/generated/instance.ts';
 import {
   buildVolumes,
+  hasReplica,
   hashTemplate,
   readTemplateHash,
   buildReplica,
@@ -24,6 +25,7 @@ import { hasMetMinReadySeconds, waitForBusyReplicas } from './pace.ts';
 import { isSurge, planReplicas } from './plan-replicas.ts';
 import { planRollout } from './plan-rollout.ts';
 import { isAvailable, isServing } from './replica-state.ts';
+import { isScaledDown } from './scale-down.ts';
 import { markChangedByRollout } from './rollout-record.ts';
 import {
   waitingOutcome,
@@ -50,15 +52,18 @@ export function planStep(set: InstanceSet, surroundings: NamespaceObjects, nowMs
   const hash = hashTemplate(set);
   const isUpdated = (one: Instance): boolean => readTemplateHash(one) === hash;
   const moment = { set, settings: rolloutSettings(set), nowMs };
-  const extra = new Set(plan.remove);
-  const kept = owned
-    .filter((one) => !isDeleting(one.metadata) && !extra.has(one) && !isSurge(set, one))
+  const active = owned.filter((one) => !isScaledDown(one));
+  const kept = active
+    .filter((one) => !isDeleting(one.metadata) && hasReplica(set, one.metadata.name))
     .toSorted((a, b) => b.metadata.name.localeCompare(a.metadata.name, 'en', { numeric: true }));
-  const isShort = plan.create.length > 0 || kept.some((one) => !hasMetMinReadySeconds(moment, one));
+  const isShort =
+    plan.create.length + plan.scale.length > 0 || kept.some((one) => !hasMetMinReadySeconds(moment, one));
+  // A replica that was changed in place may have yet to restart.
+  const isChanging = set.status?.rollout?.phase === 'Updating';
   const surge = plan.remove.filter(
     (one) =>
       isSurge(set, one) &&
-      (isUpdated(one) ? isShort || plan.surge.length > 0 : isShort && isAvailable(set, one)),
+      (isUpdated(one) ? isShort || plan.surge.length > 0 || isChanging : isShort && isAvailable(set, one)),
   );
   const surgeCount = surge.filter((one) => hasMetMinReadySeconds(moment, one)).length;
   const situation: RolloutInput = { ...surroundings, ...moment, plan, kept, surgeCount };
@@ -67,8 +72,8 @@ export function planStep(set: InstanceSet, surroundings: NamespaceObjects, nowMs
   const isComplete = step.rollout === undefined && set.spec.paused !== true && kept.every(isUpdated);
   const { stableHash = kept.every(isUpdated) ? hash : undefined, rollout } = set.status ?? {};
   const status = {
-    replicas: owned.length,
-    updatedReplicas: owned.filter(isUpdated).length,
+    replicas: active.length,
+    updatedReplicas: active.filter(isUpdated).length,
     readyReplicas: owned.filter(isServing).length,
     selector: `${instanceSetLabel}=${set.metadata.name}`,
     stableHash: isComplete && (!isShort || rollout?.phase === 'Updating') ? hash : stableHash,
@@ -118,7 +123,7 @@ function planScaling(
   const present = new Set(owned.map(({ metadata }) => metadata.name));
   const missing = [...plan.create, ...plan.surge].filter(({ metadata }) => !present.has(metadata.name));
   const remove = plan.remove.filter((one) => !surge.includes(one));
-  if (missing.length === 0 && remove.length === 0) return { writes: [] };
+  if (missing.length + remove.length + plan.scale.length === 0) return { writes: [] };
   const { rollout } = set.status ?? {};
   // Scaling waits until the rollout is stored. A replica that was created earlier could not be marked as part of the
   // rollout, and a rollback would miss it.
@@ -134,13 +139,18 @@ function planScaling(
   return {
     writes: [
       ...remove.map((object): RolloutWrite => ({ verb: 'delete', object })),
+      ...plan.scale.map(({ before, after }): RolloutWrite => ({
+        verb: 'update',
+        before,
+        object: isJoining && !isScaledDown(after) ? markChangedByRollout(after, rollout) : after,
+      })),
       ...create.map((object): RolloutWrite => ({ verb: 'create', object })),
     ],
     outcome:
       taken === undefined
         ? waitingOutcome(
             'Scaling',
-            `has ${owned.length} of ${set.spec.replicas + plan.surge.length} desired instances`,
+            `has ${owned.filter((one) => !isScaledDown(one)).length} of ${set.spec.replicas + plan.surge.length} desired instances`,
           )
         : waitingOutcome('NameTaken', describeTaken(set, taken)),
   };
@@ -161,7 +171,9 @@ function chooseOutcome(
   others: Outcome | undefined,
 ): Outcome {
   if (rollout !== undefined && rollout.phase !== 'Updating') return outcome;
-  return scaling ?? (outcome.kind === 'settled' ? (others ?? outcome) : outcome);
+  return (
+    scaling ?? (outcome.kind === 'settled' || others?.kind === 'blocked' ? (others ?? outcome) : outcome)
+  );
 }
 
 /** Returns the history with the current template last. A template that a replica has, or may be rolled back to, is never dropped. */

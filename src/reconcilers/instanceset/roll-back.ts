@@ -1,12 +1,11 @@
 import { nameCapture } from '../../api/capture/build-capture.ts';
 import { includesVolumeSnapshots } from '../../api/capture/with-volumes.ts';
-import { isTrue } from '../../api/conditions.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation } from '../../api/generated/operation.ts';
 import { operations } from '../../api/generated/resources.ts';
 import { describeClaim } from '../../api/instance/claim.ts';
 import { instanceSetLabel } from '../../api/instance/set-marks.ts';
-import { findPendingDiskRequests, readDiskID } from '../../api/storage/disk-requests.ts';
+import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { sanitizeAndTruncateLine } from '../../base/sanitize-line.ts';
 import { isDeleting } from '../finalizers.ts';
 import {
@@ -51,7 +50,7 @@ interface ReplicaStep extends Recorded {
 const longestMessage = 2_000;
 
 /**
- * Plans the rollback of an in-place rollout. A single write reverts a replica's spec and sets `spec.restore`, so a
+ * Plans the rollback of an in-place rollout. A single write reverts a replica's spec and marks it for the restore, so a
  * crash cannot separate the two. Replicas that are down are reverted at once, and the others within `maxUnavailable`.
  */
 export function planRollback(situation: RolloutInput, rollout: Rollout): RolloutStep {
@@ -124,28 +123,19 @@ function planRevert(situation: RolloutInput, rollout: Rollout, { replica, record
   });
   if (diskID !== readDiskID(replica)) return keepDisk('it was restored or rebuilt during the rollout');
   if (snapshot === undefined || isDeleting(snapshot.metadata)) return keepDisk('its snapshot was deleted');
-  if (includesVolumeSnapshots(snapshot))
-    return {
-      ...step,
-      write: {
-        verb: 'update',
-        before: replica,
-        object: markChangedByRollout(object, markRestoring(rollout)),
-      },
-    };
-  const restore = { snapshot: snapshot.metadata.name, request: rollout.id };
-  return {
-    ...step,
-    write: { verb: 'update', before: replica, object: { ...object, spec: { ...object.spec, restore } } },
-  };
+  const marked = markChangedByRollout(object, markRestoring(rollout));
+  return { ...step, write: { verb: 'update', before: replica, object: marked } };
 }
 
-/** Only an Operation restores volumes. The write that reverts the spec leaves this mark, until that has succeeded. */
+/** The write that reverts the spec leaves this mark, until the restore has succeeded. */
 function markRestoring(rollout: Rollout): Rollout {
   return { ...rollout, id: `${rollout.id}-restoring` };
 }
 
-function buildRestore({ set }: RolloutInput, { id }: Rollout, { name, diskID }: ReplicaRecord): Operation {
+function buildRestore(situation: RolloutInput, rollout: Rollout, { name, diskID }: ReplicaRecord): Operation {
+  const { set } = situation;
+  const { id } = rollout;
+  const withVolumes = includesVolumeSnapshots(findSnapshot(situation, rollout, name));
   const of = { kind: 'Instance', name } as const;
   const snapshot = nameCapture({ purpose: 'rollout', id }, of);
   return {
@@ -156,7 +146,7 @@ function buildRestore({ set }: RolloutInput, { id }: Rollout, { name, diskID }: 
       name: `${name}-rollback-${id}`,
       labels: { [instanceSetLabel]: set.metadata.name },
     },
-    spec: { action: 'Restore', of, snapshot, diskID, withVolumes: true },
+    spec: { action: 'Restore', of, snapshot, diskID, withVolumes },
   };
 }
 
@@ -179,18 +169,6 @@ function followRevert(situation: RolloutInput, rollout: Rollout, { replica, reco
       verb: 'update',
       before: replica,
       object: markChangedByRollout(replica, undefined),
-    });
-  }
-  const { restore, ...spec } = replica.spec;
-  if (restore?.request === rollout.id) {
-    const activity = `restoring the disk of ${record.name}`;
-    // Copying a large disk may take longer than any deadline.
-    if (findPendingDiskRequests(replica).restore !== undefined)
-      return wait(activity, isTrue(replica.status, 'Stalled'));
-    return wait(activity, false, {
-      verb: 'update',
-      before: replica,
-      object: markChangedByRollout({ ...replica, spec }, undefined),
     });
   }
   // A replica that was not ready before the change is not expected to be ready now.

@@ -110,7 +110,7 @@ export function buildSnapshot({ set, nowMs }: RolloutInput, { id }: Rollout, nam
   const { name: owner, namespace = '' } = set.metadata;
   const spec = {
     description: `Before a rollout of InstanceSet ${owner}`,
-    ...(set.spec.updateStrategy?.withVolumes === true && { withVolumes: true }),
+    ...(set.spec.updateStrategy?.withVolumes === false && { withVolumes: false }),
   };
   return buildCapture({ purpose: 'rollout', id, owner, namespace, nowMs, spec }, { kind: 'Instance', name });
 }

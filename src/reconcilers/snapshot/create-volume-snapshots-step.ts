@@ -20,7 +20,7 @@ import type { ExpiryDeps } from './expiry.ts';
 import type { OwnerAndFinalizerDeps } from './held.ts';
 
 export interface VolumeSnapshotsDeps extends ExpiryDeps, OwnerAndFinalizerDeps {
-  /** The writable volumes that have a disk on the instance's member. Undefined while the instance has none, or is moving. */
+  /** The volumes that only it writes, and that have a disk on its member. Undefined while the instance has none, or is moving. */
   readonly listVolumes: (instance: string) => readonly string[] | undefined;
   /** Reads from the API, because a Snapshot that the cache lacks would be left behind. */
   readonly read: (name: string, signal: AbortSignal) => Promise<Snapshot | undefined>;

@@ -42,7 +42,7 @@ export function buildScheduledSnapshot(source: ScheduledSnapshotSource, dueMs: n
     .replace('T', '-');
   const wanted = {
     ...(endMs !== undefined && { expiresAt: formatTimestamp(endMs) }),
-    ...(!isVolume(source) && source.spec.snapshots?.withVolumes === true && { withVolumes: true }),
+    ...(!isVolume(source) && source.spec.snapshots?.withVolumes === false && { withVolumes: false }),
   };
   return buildCapture({ purpose: 'schedule', id: stamp, namespace, nowMs: dueMs, spec: wanted }, of);
 }

@@ -39,15 +39,21 @@ export function renameSnapshot(name: string, original: SnapshotOf, copy: Snapsho
   return nameTransferSnapshot(copy, name.startsWith(prefix) ? name.slice(prefix.length) : name);
 }
 
-/** Names snapshots' copies. Two can collide (`a` and `web.a` both give `shop.a`); the second gets a stable hash suffix. */
-export function createCopyNames(
-  originals: readonly Snapshot[],
-  copies: readonly Snapshot[],
-): (original: Snapshot, wanted: string) => string {
-  const uids = new Set(originals.map(({ metadata }) => metadata.uid));
-  const living = copies.filter(({ spec: { from } }) => from !== undefined && uids.has(from.uid));
-  const given = new Map(living.map(({ metadata, spec }) => [spec.from?.uid, metadata.name]));
-  const taken = new Set(given.values());
-  return ({ metadata: { name, uid } }, wanted) =>
-    given.get(uid) ?? (taken.has(wanted) ? `${wanted}-${digestOf(name)}` : wanted);
+/** Whether one is a copy of the other, as after a failback, or both are copies of the same snapshot. */
+export function hasSameContent(one: Snapshot, other: Snapshot): boolean {
+  const identify = ({ metadata, spec }: Snapshot) =>
+    [metadata.uid, spec.from?.uid].filter((uid) => uid !== undefined);
+  return identify(one).some((uid) => identify(other).includes(uid));
+}
+
+/**
+ * Names a snapshot's copy. It gets a stable suffix if other content has the name: the snapshot that it has replaced, or one that
+ * collides with it (`a` and `web.a` both give `shop.a`).
+ */
+export function nameSnapshotCopy(original: Snapshot, wanted: string, copies: readonly Snapshot[]): string {
+  const isTaken = copies.some(({ metadata }) => metadata.name === wanted);
+  return (
+    copies.find((copy) => hasSameContent(copy, original))?.metadata.name ??
+    (isTaken ? `${wanted}-${digestOf(original.metadata.uid)}` : wanted)
+  );
 }

@@ -228,7 +228,12 @@ function createSnapshot(
   // A snapshot from an Image only delivers a disk.
   const marks = spec.image !== undefined && { labels: { [temporaryLabel]: 'true' } };
   const metadata = { name, namespace: job.user.namespace, annotations, ...marks };
-  return createWithRestoreMarker(job, snapshots, { apiVersion, kind, metadata, spec });
+  return createWithRestoreMarker(job, snapshots, {
+    apiVersion,
+    kind,
+    metadata,
+    spec: { ...spec, withVolumes: false },
+  });
 }
 
 export async function takeSnapshot(
@@ -245,10 +250,7 @@ export async function restoreSnapshot(
   client: Client,
   subject: InstanceOrVolume,
   snapshot: string,
-  {
-    isUndo = false,
-    ...options
-  }: Pick<OperationRequest, 'withSettings' | 'withVolumes'> & { readonly isUndo?: boolean } = {},
+  { isUndo = false, ...options }: Pick<OperationRequest, 'withSettings'> & { readonly isUndo?: boolean } = {},
 ): Promise<void> {
   const {
     metadata: { uid = '' },
@@ -258,7 +260,12 @@ export async function restoreSnapshot(
   const annotations = { [trashGroupAnnotation]: `${uid}-${attempts}${isUndo ? '-undo' : ''}` };
   const name = `restore-${randomBytes(4).toString('hex')}`;
   const metadata = { name, namespace: client.namespace, annotations };
-  const wanted = { ...buildOperation(subject, { action: 'Restore', snapshot, ...options }), metadata };
+  // The caller restores each disk by itself.
+  const alone = isInstance(subject) && { withVolumes: false };
+  const wanted = {
+    ...buildOperation(subject, { action: 'Restore', snapshot, ...options, ...alone }),
+    metadata,
+  };
   const operation = await createWithRestoreMarker(job, operations, wanted, client);
   const { status } = await waitThroughFailures(job.own, operations, operation, isRestoreFinished);
   await remove(job.own, operations, operation);

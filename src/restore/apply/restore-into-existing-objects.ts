@@ -152,7 +152,7 @@ function begin(
     if (first !== undefined) return found;
     if (!isImage(found)) {
       const { spec, status } = planBackupOfferToMember(
-        restore.spec,
+        restore,
         item.digest ?? unknownDigest,
         found,
         await listAll(own, members),

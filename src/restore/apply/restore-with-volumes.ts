@@ -87,13 +87,7 @@ export async function restoreWithVolumes(job: RestoreJob, plan: SnapshotPlan): P
     });
     requireKeptStopped(job, stopped, await reread(job.own, instances, instance));
     await requireNoOtherUser(job, plan);
-    await restoreSnapshot(
-      job,
-      job.user,
-      subject,
-      snapshot,
-      isInstance(subject) ? { withSettings, withVolumes: false } : {},
-    );
+    await restoreSnapshot(job, job.user, subject, snapshot, isInstance(subject) ? { withSettings } : {});
   }
   await job.report('starting', { progress: `${parts.length}/${parts.length}`, committed: true });
   const committed = ignoreCancellation(job);

@@ -1,14 +1,9 @@
-import type { Instance } from '../../api/generated/instance.ts';
-import { instances, profiles } from '../../api/generated/resources.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { TrashItem } from '../../api/generated/trash-item.ts';
-import { shouldRun } from '../../api/instance/should-run.ts';
 import { buildTargetReference } from '../../api/operation.ts';
 import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import { readManifest } from '../../api/storage/trash.ts';
-import { findObject } from '../kinds.ts';
 import { type Item, unknownDigest } from '../sources/read-contents.ts';
-import { listVolumeNames } from './adapt-spec.ts';
 import {
   type DiskAndTrashItem,
   canRenameFromTrash,
@@ -64,33 +59,12 @@ export function planFromTrash(
       notes.push(`the snapshots of ${item.spec.of.name} stay in trash item ${item.metadata.name}`);
     return planned;
   };
-  for (const planned of plan.instances) {
-    const shared = findVolumeOfOriginal(planned, cluster);
-    if (shared !== undefined)
-      notes.push(
-        `${planned.original.metadata.name} runs on volume ${shared} too; stop one of the two if it holds a database`,
-      );
-  }
   return {
     ...plan,
     volumes: plan.volumes.map(choose),
     instances: plan.instances.map(choose),
     notes: [...notes, ...plan.notes],
   };
-}
-
-/** Returns a volume that an instance restored beside its running namesake would share with it unasked. Two databases would corrupt it. */
-function findVolumeOfOriginal(
-  { object, original }: PlannedDisk<Instance>,
-  { present, request }: Omit<RestorePlanFacts, 'contents'>,
-): string | undefined {
-  const namesake = findObject(present, instances, original.metadata.name);
-  if (request.trashItem?.withVolumes !== true || object.metadata.name === original.metadata.name)
-    return undefined;
-  if (namesake === undefined || !shouldRun(namesake)) return undefined;
-  const listVolumes = ({ spec }: Instance): readonly string[] =>
-    listVolumeNames(spec, (name) => findObject(present, profiles, name));
-  return listVolumes(object).find((name) => listVolumes(namesake).includes(name));
 }
 
 function describeSwap(pairing: DiskAndTrashItem): string {

@@ -14,6 +14,7 @@ import { instances, snapshots, storageVolumes, storagePools } from '../../api/ge
 import type { Snapshot, SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { unacceptedSettingsAnnotation } from '../../api/instance/awaited-grant.ts';
+import { describeOutOfService } from '../../api/instance/out-of-service.ts';
 import { withoutOneShotRequests } from '../../api/instance/without-one-shot-requests.ts';
 import { buildNewVolume } from '../../api/storage/new-volume.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -21,6 +22,7 @@ import { listAll, read, dryRunCreate, type Client } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import { dropConflictingAddresses, type AdaptedSpec } from './adapt-spec.ts';
 import { buildSnapshot, isInstance, withImage, type InstanceOrVolume } from './restore-plan.ts';
+import { chooseImportedLabels, withoutForeignWrites } from './beside-original.ts';
 import { dropFaultySettings } from './drop-faulty-settings.ts';
 
 export interface ImportRequest {
@@ -115,14 +117,16 @@ async function draftInstance(
   if (instance === undefined) throw apiError('BadRequest', 'the file contains a volume, not an instance');
   const { name = instance.name, target, isPrepared = false } = order;
   await requireFreeName(client, name);
-  const { spec, notes } = dropFaultySettings(
+  const sound = dropFaultySettings(
     isPrepared
       ? withoutRequests(instance.spec)
       : await withFreeAddresses(client, specForImport(instance.spec, 'import')),
   );
+  const { spec, notes: readOnly } = await withoutForeignWrites(client, sound.spec);
   const placement = target === undefined ? spec.placement : { member: target };
   const { apiVersion, kind } = instances;
-  const { labels, annotations } = copyLabelsAndAnnotations(instance);
+  const { annotations, ...carried } = copyLabelsAndAnnotations(instance);
+  const labels = await chooseImportedLabels(client, { ...carried, name: instance.name });
   const doubt =
     instance.annotations?.[unacceptedSettingsAnnotation] === undefined
       ? {}
@@ -135,7 +139,7 @@ async function draftInstance(
     spec: { ...(await withRootPool(client, spec, order)), placement },
   };
   const member = placement?.member ?? (volumes.length === 0 ? undefined : await locateVolumes(client, spec));
-  return { subject, member, notes };
+  return { subject, member, notes: [...sound.notes, ...readOnly, ...describeOutOfService(name, labels)] };
 }
 
 /** The imported volumes have to be on the member of those that exist, such as a read-only one. */
@@ -159,7 +163,10 @@ async function withRootPool(
   if (wanted === undefined) return spec;
   const isMissing = await client.clusterApi
     .get(storagePools, { name: wanted }, client.signal)
-    .then((found) => found === undefined, ignoreReasons('Forbidden'));
+    .then(
+      (found) => found === undefined || found.metadata.deletionTimestamp !== undefined,
+      ignoreReasons('Forbidden'),
+    );
   if (isMissing === true && pool !== undefined) throw apiError('BadRequest', `pool ${pool} does not exist`);
   const { [name]: _replaced, ...others } = spec.devices ?? {};
   const device = { type: 'disk', ...root, disk: { ...root?.disk, path: '/', pool: wanted } } as const;

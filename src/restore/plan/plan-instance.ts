@@ -1,14 +1,15 @@
 import { restoredFromAnnotation } from '../../api/cluster/backup.ts';
 import { instanceProfiles, instanceType, wantsRunning } from '../../api/defaults.ts';
-import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
-import { instances, instanceSets, profiles } from '../../api/generated/resources.ts';
+import type { Instance, InstanceCloudInit, InstanceSpec } from '../../api/generated/instance.ts';
+import { instances, instanceSets, profiles, storageVolumes } from '../../api/generated/resources.ts';
 import { identityOf, findByIdentity } from '../../api/identity.ts';
-import { cloudInitIdAnnotation } from '../../api/instance/adoption.ts';
+import { keepCloudInitId } from '../../api/instance/cloud-init-id.ts';
 import { listBootDependencies } from '../../api/instance/boot-dependencies.ts';
 import { findDisruptionClaim, claimRemovesInstance } from '../../api/instance/claim.ts';
 import { findDefaultHwaddr } from '../../api/instance/device-names.ts';
 import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { findOwningSet, hasReplica } from '../../api/instance/instance-set.ts';
+import { describeOutOfService, markOutOfService } from '../../api/instance/out-of-service.ts';
 import { instanceSetLabel } from '../../api/instance/set-marks.ts';
 import { hwaddrsAnnotation } from '../../api/instance/kept-hwaddrs.ts';
 import { withPinnedHardwareVersion } from '../../api/instance/machines.ts';
@@ -16,6 +17,7 @@ import { withoutOneShotRequests } from '../../api/instance/without-one-shot-requ
 import type { KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { keyOf } from '../../api/resource.ts';
 import { findSubvolumeLoss } from '../../api/storage/subvolume-loss.ts';
+import { listWriters, withReadOnlyVolumes } from '../../api/storage/volume-writers.ts';
 import { findObject, selectKind } from '../kinds.ts';
 import {
   changeDevices,
@@ -75,7 +77,7 @@ export function planInstance(
   const wanted = existing?.status?.member ?? placed.spec.placement?.member;
   const member = volumes.planAttached(name, listVolumeNames(placed.spec, getProfile), wanted);
   const rootPool = existing === undefined ? to.pool : findRootPool(existing.spec, getProfile);
-  const spec = changeDevices(placed.spec, getProfile, (device) => {
+  const attached = changeDevices(placed.spec, getProfile, (device) => {
     const { disk } = device;
     if (disk?.path === '/' && rootPool !== undefined) disk.pool = rootPool;
     if (disk?.volume === undefined) return device;
@@ -83,6 +85,17 @@ export function planInstance(
     const planned = volumes.planned.find(({ object }) => object.metadata.name === disk.volume);
     if (disk.pool !== undefined && planned !== undefined) disk.pool = planned.pool;
     return device;
+  });
+  const isBeside = isBesideOriginal(facts, original, name);
+  const { spec, notes: readOnly } = withReadOnlyVolumes(attached, getProfile, (volume) => {
+    const others = listWriters(volume, selectKind(facts.present, instances), getProfile);
+    const isShared = findObject(facts.present, storageVolumes, volume)?.spec.shared === true;
+    return (
+      others.length > 0 &&
+      !others.includes(name) &&
+      volumes.leftAlone.includes(volume) &&
+      (isBeside || !isShared)
+    );
   });
   const pool = findRootPool(spec, getProfile);
   if (pool === undefined)
@@ -93,6 +106,8 @@ export function planInstance(
     name,
     expandWithExistingProfiles({ spec }, getProfile).cloudInit,
   );
+  if (isBeside && facts.namespace === original.metadata.namespace)
+    metadata.labels = markOutOfService(metadata.labels ?? {});
   const hwaddrs = chooseHwaddrs(facts, original, name, getProfile);
   if (hwaddrs.size > 0)
     metadata.annotations = {
@@ -103,6 +118,8 @@ export function planInstance(
   const notes = [
     ...adapted.notes,
     ...placed.notes,
+    ...readOnly,
+    ...describeOutOfService(name, metadata.labels),
     ...noteOwner(facts, original, name),
     ...noteNamesake(facts, original, existing),
     ...noteSubvolumes(facts, original, pool),
@@ -135,16 +152,21 @@ function adaptIdentity(
     ...(rebuild !== undefined && { rebuild }),
     ...(restore && { restore }),
   });
-  const key = `${facts.namespace}/${name}`;
-  const others = facts.instances.filter((one) => keyOf(one) !== key);
+  if (isBesideOriginal(facts, original, name)) return withoutExclusiveResources(spec, getProfile);
+  return dropConflictingAddresses(
+    spec,
+    facts.instances.filter((one) => keyOf(one) !== `${facts.namespace}/${name}`),
+  );
+}
+
+function isBesideOriginal(facts: RestorePlanFacts, original: Instance, name: string): boolean {
   const neighbors = facts.instances.filter(
     ({ metadata }) => metadata.namespace === original.metadata.namespace,
   );
-  const living = findByIdentity(neighbors, identityOf(original.metadata));
-  const isBeside =
-    living === undefined ? others.some((one) => keyOf(one) === keyOf(original)) : keyOf(living) !== key;
-  if (isBeside) return withoutExclusiveResources(spec, getProfile);
-  return dropConflictingAddresses(spec, others);
+  const living =
+    findByIdentity(neighbors, identityOf(original.metadata)) ??
+    findObject(neighbors, instances, original.metadata.name);
+  return living !== undefined && keyOf(living) !== `${facts.namespace}/${name}`;
 }
 
 /**
@@ -304,21 +326,19 @@ function buildMetadata(
   facts: RestorePlanFacts,
   original: Instance,
   name: string,
-  cloudInit: object,
+  cloudInit: InstanceCloudInit,
 ): ObjectMeta {
   const { request, namespace } = facts;
   const { labels: carried = {}, annotations } = buildRestoredDiskMetadata(facts, original, name);
   // It gets this label last, because its set would adopt it at once.
   const { [instanceSetLabel]: _set, ...labels } = carried;
-  // With a new instance ID, cloud-init would run again and replace the SSH host keys.
-  const keepsId =
-    Object.keys(cloudInit).length > 0 && (name === original.metadata.name || request.isolated === true);
+  const keepsId = name === original.metadata.name || request.isolated === true;
   return {
     name,
     namespace,
     labels: request.isolated === true ? {} : labels,
     annotations: {
-      ...(keepsId && { [cloudInitIdAnnotation]: original.metadata.uid ?? '' }),
+      ...(keepsId && keepCloudInitId(original, cloudInit)),
       ...annotations,
       [restoredFromAnnotation]: original.metadata.name,
     },

@@ -3,11 +3,7 @@
 import { isRestoreFinished } from '../../api/cluster/backup.ts';
 import { withoutWitnesses, isWitness } from '../../api/cluster/witness.ts';
 import { isTrue } from '../../api/conditions.ts';
-import type {
-  BackupRestore,
-  BackupRestoreItem,
-  BackupRestoreSpec,
-} from '../../api/generated/backup-restore.ts';
+import type { BackupRestore, BackupRestoreItem } from '../../api/generated/backup-restore.ts';
 import type { Member } from '../../api/generated/member.ts';
 import { members, storagePools } from '../../api/generated/resources.ts';
 import type { StoragePool } from '../../api/generated/storage-pool.ts';
@@ -118,7 +114,7 @@ export function selectRefillScope(
 
 /** Returns the changes that offer the backup to the disk's member, or to the member that replaces it. */
 export function planBackupOfferToMember(
-  restore: BackupRestoreSpec,
+  { metadata: { uid }, spec: restore }: BackupRestore,
   digest: string,
   disk: InstanceOrVolume,
   all: readonly Member[],
@@ -131,10 +127,10 @@ export function planBackupOfferToMember(
     throw new Error(
       `its member ${member} does not exist or is offline, or is a witness: join a host under that name, or pass --replace ${former}=MEMBER`,
     );
-  const recovery = { backup: restore.backup, digest };
-  if (member === former) return { status: { recovery } };
+  const offer = { recovery: { backup: restore.backup, digest }, ...(isInstance(disk) && { setBackID: uid }) };
+  if (member === former) return { status: offer };
   // If the lost member returns, the higher epoch makes it keep its disk as a stray.
-  const status = { recovery, member, epoch: epoch + 1, move: null };
+  const status = { ...offer, member, epoch: epoch + 1, move: null };
   return isInstance(disk)
     ? {
         spec: disk.spec.placement?.member === former ? { placement: { member } } : undefined,

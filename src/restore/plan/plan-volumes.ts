@@ -9,6 +9,7 @@ import { identityOf } from '../../api/identity.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { restrictionName } from '../../api/names.ts';
 import { nameInPool } from '../../api/storage/name-in-pool.ts';
+import { listWriters } from '../../api/storage/volume-writers.ts';
 import { findObject, selectKind } from '../kinds.ts';
 import { listVolumeNames } from './adapt-spec.ts';
 import { buildRestoredDiskMetadata } from './restored-metadata.ts';
@@ -154,6 +155,7 @@ export class VolumePlanner {
       to?.member !== undefined || (this.#findRestriction() ?? { targets: true }).targets === true;
     const spec = {
       ...volumeSpecForImport(original.spec),
+      ...(this.#hasSeveralWriters(original) && { shared: true }),
       pool,
       member: mayTarget ? member : undefined,
       ...(name === original.metadata.name && {
@@ -165,6 +167,16 @@ export class VolumePlanner {
     const metadata = buildRestoredDiskMetadata(facts, original, name);
     const object = { apiVersion: original.apiVersion, kind: original.kind, metadata, spec };
     this.planned.push({ object, original, item, existing, pool, member });
+  }
+
+  /** A volume of an earlier release had no need to declare that. */
+  #hasSeveralWriters({ metadata, spec }: StorageVolume): boolean {
+    const { objects } = this.#facts.contents;
+    const getProfile = (name: string) => findObject(objects, profiles, name);
+    return (
+      (spec.contentType ?? 'filesystem') === 'filesystem' &&
+      listWriters(metadata.name, selectKind(objects, instances), getProfile).length > 1
+    );
   }
 
   #chooseMember({ status }: StorageVolume, pool: string): string | undefined {

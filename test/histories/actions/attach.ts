@@ -16,13 +16,16 @@ export const attach = defineAction({
     model.volumes.set(volume, isDetaching ? undefined : instance);
     return { volume, instance: isDetaching ? user : instance, isDetaching };
   },
-  perform({ volume, instance, isDetaching }, run) {
+  async perform({ volume, instance, isDetaching }, run) {
+    const hasWriter = run.observer.list(instances).some(({ spec }) => spec.devices?.[volume] !== undefined);
+    if (hasWriter && !isDetaching)
+      await run.patch(storageVolumes, volume, { spec: { shared: true } }, ({ spec }) => spec.shared === true);
     const pool = run.observer.get(storageVolumes, volume)?.spec.pool ?? 'local';
     const line = isDetaching
       ? `detach ${pool} ${volume} ${instance}`
       : `attach ${pool} ${volume} ${instance} /${volume}`;
     const patch = { spec: { devices: isDetaching ? { [volume]: null } : buildVolumeDevice(volume) } };
-    return runEdit(
+    await runEdit(
       run,
       `storage volume ${line}`,
       { resource: instances, name: instance, patch },

@@ -1,4 +1,6 @@
+import { gitRepositories } from '../../../src/api/generated/resources.ts';
 import { defineAction } from '../history/action.ts';
+import type { Run } from '../history/run.ts';
 import { build, buildSet, buildVolumeDevice, type SetShape } from '../scene.ts';
 
 interface Commit {
@@ -39,5 +41,14 @@ export const commit = defineAction({
     await run.world.commit(objects);
     if (last !== undefined) last.endMs = performance.now();
     if (isFirst) await run.muster(`git add shop ${run.world.gitUrl} --service-account git --interval 20`);
+    if (isPruning) await approve(run);
   },
 });
+
+/** A commit that erases a disk is held by default. */
+async function approve(run: Run): Promise<void> {
+  const findHeld = () => run.observer.get(gitRepositories, 'shop')?.status?.held?.commit;
+  await run.waitUntil(() => findHeld() !== undefined, 25);
+  const held = findHeld();
+  if (held !== undefined) await run.muster(`git approve shop ${held} --no-wait`);
+}

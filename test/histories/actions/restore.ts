@@ -12,7 +12,9 @@ export const restore = defineAction({
     if (to === undefined) return;
     // Every other snapshot also brings back its settings, as `lxc restore` does.
     const flags = /[02468]$/.test(snapshot) ? ' --with-settings' : '';
-    const command = await run.muster(`restore ${instance} ${snapshot}${flags}`);
+    const command = await run.muster(
+      `restore ${instance} ${snapshot}${flags}${snapshot.startsWith('whole') ? '' : ' --without-volumes'}`,
+    );
     run.recording.losses.push({ resource: instances, name: instance, command, to });
     const taken = run.observer
       .listChanges(snapshots)

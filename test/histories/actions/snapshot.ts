@@ -14,7 +14,7 @@ export const takeSnapshot = defineAction({
   async perform({ instance, snapshot }, run) {
     const taken = { startMs: performance.now(), endMs: Infinity };
     run.recording.snapshots.set(snapshot, taken);
-    const flags = snapshot.startsWith('whole') ? ' --with-volumes' : '';
+    const flags = snapshot.startsWith('whole') ? '' : ' --without-volumes';
     const { outcome, endMs } = await run.muster(`snapshot ${instance} ${snapshot}${flags}`, {
       resource: snapshots,
       name: `${instance}.${snapshot}`,

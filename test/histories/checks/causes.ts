@@ -125,7 +125,11 @@ export const causes: readonly Cause[] = [
     isTrue: ({ observer }) =>
       observer
         .listChanges(kinds.instances)
-        .some(({ after }) => (after?.spec.restore ?? after?.spec.readiness) !== undefined),
+        .some(
+          ({ after }) =>
+            after?.spec.readiness !== undefined ||
+            after?.metadata.annotations?.['muster.dev/rollout']?.endsWith('-restoring'),
+        ),
   },
   {
     says: /^InstanceSet NameTaken/,
@@ -146,6 +150,14 @@ export const causes: readonly Cause[] = [
   {
     says: /^(InstanceSet|GitRepository) \w+: .*exceeded quota/,
     isTrue: ({ observer }) => observer.list(kinds.instances).length >= maxInstances,
+  },
+  // gitops.md: a commit that would lose data waits for its approval.
+  {
+    says: /^GitRepository CommitHeld/,
+    isTrue: ({ observer }) =>
+      observer
+        .get(kinds.gitRepositories, 'shop')
+        ?.status?.held?.plan?.some((line) => /: erase: |no longer has the data/.test(line)) === true,
   },
   {
     says: /^GitRepository Suspended/,

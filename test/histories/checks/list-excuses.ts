@@ -5,6 +5,7 @@ import {
   operations,
   backupRestores,
   snapshots,
+  storageVolumes,
 } from '../../../src/api/generated/resources.ts';
 import type { InstanceSet } from '../../../src/api/generated/instance-set.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
@@ -111,7 +112,7 @@ export function excuseHealings({ observer }: Recording): readonly Excuse[] {
   });
 }
 
-/** rollouts.md: scaling down and `Replace` delete root disks, and a rollback reverts them. gitops.md: only for the newest commit. */
+/** rollouts.md: only `Replace` deletes root disks, and a rollback reverts them. gitops.md: only for the newest commit. */
 function excuseReplicas(recording: Recording): readonly Excuse[] {
   const { observer } = recording;
   const wanted = new Map<
@@ -136,11 +137,13 @@ function excuseReplicas(recording: Recording): readonly Excuse[] {
       const { replicas, release } = shapeOf(set);
       // Git reverts only the fields that it manages, so a probe can change without the release.
       const hasOtherProbe = 'readiness' in (set?.spec.template.spec ?? {}) !== 'readiness' in before.spec;
-      const isReplaced =
-        set?.spec.updateStrategy?.type === 'Replace' && (release !== releaseOf(before.spec) || hasOtherProbe);
+      const isReplaced = release !== releaseOf(before.spec) || hasOtherProbe;
+      const isDisposable =
+        set?.spec.updateStrategy?.type === 'Replace' || before.status?.member === undefined;
       return (
-        (index >= replicas && wanted.get(set)?.replicas === true) ||
-        (isReplaced && wanted.get(set)?.release === true)
+        isDisposable &&
+        ((index >= replicas && wanted.get(set)?.replicas === true) ||
+          (isReplaced && wanted.get(set)?.release === true))
       );
     });
     return isAsked ? [{ uid, ...always, fromMs: atMs - lagMs, isDeletion: true }] : [];
@@ -158,25 +161,27 @@ function excusePrunes(recording: Recording): readonly Excuse[] {
   });
 }
 
-/** The set restores the snapshot that it took before it changed the replica. */
+/** The set restores the snapshot that it took before it changed the replica, with the replica's volume. */
 function excuseRollback(
   { observer }: Recording,
   before: Instance,
-  { metadata: { uid }, spec }: Instance,
+  after: Instance,
   atMs: number,
 ): readonly Excuse[] {
-  if (spec.restore === undefined || JSON.stringify(spec.restore) === JSON.stringify(before.spec.restore))
-    return [];
+  const readMark = (one: Instance | undefined) => one?.metadata.annotations?.['muster.dev/rollout'];
+  const { name, uid } = after.metadata;
+  const id = /^(.*)-restoring$/.exec(readMark(after) ?? '')?.[1];
+  if (id === undefined || readMark(before) === readMark(after)) return [];
   const taken = observer
     .listChanges(snapshots)
-    .findLast((one) => one.name === spec.restore?.snapshot && one.before === undefined && one.atMs <= atMs);
+    .findLast((one) => one.name === `${name}.rollout-${id}` && one.before === undefined && one.atMs <= atMs);
   const isEnd = (change: Change<Instance>): boolean =>
-    change.atMs >= atMs &&
-    change.after?.metadata.uid === uid &&
-    (change.after?.status?.diskID !== change.before?.status?.diskID ||
-      change.after?.spec.restore === undefined);
+    change.atMs >= atMs && change.after?.metadata.uid === uid && readMark(change.after) !== readMark(after);
   const endMs = observer.listChanges(instances).find(isEnd)?.atMs ?? Infinity;
-  return taken === undefined ? [] : [{ uid, startMs: taken.atMs - 1_000, endMs, fromMs: atMs }];
+  const volume = observer.during(storageVolumes, `data-${name}`, atMs, atMs)[0]?.metadata.uid ?? '';
+  return taken === undefined
+    ? []
+    : [uid, volume].map((one) => ({ uid: one, startMs: taken.atMs - 1_000, endMs, fromMs: atMs }));
 }
 
 function isIntended(

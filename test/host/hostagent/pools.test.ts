@@ -21,7 +21,7 @@ describe('host: hostagent: pools with failing disks', function () {
   const sourceOf = (pool: string): string => join(host.dataDir, 'disks', pool);
 
   const createPool = async (name: string, source = sourceOf(name)): Promise<void> => {
-    const spec = { driver: 'dir', members: [{ name: 'm1', source }] };
+    const spec = { driver: 'dir', dir: { requiresSource: false }, members: [{ name: 'm1', source }] };
     const object = { apiVersion, kind: 'StoragePool', metadata: { name }, spec };
     await agent.ask({ verb: 'create', resource: storagePools, object });
   };

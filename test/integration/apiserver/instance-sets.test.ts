@@ -7,6 +7,7 @@ import { type TestApiServer, startTestApiServer } from '../../support/apiserver/
 const root = '/apis/muster.dev/v1alpha1/namespaces/default';
 const rbac = 'rbac.authorization.k8s.io';
 const merge = { 'content-type': 'application/merge-patch+json' };
+const replacing = { updateStrategy: { type: 'Replace' } };
 const inPlace = { updateStrategy: { type: 'InPlace' } };
 const rootIn = (pool: string) => ({ root: { type: 'disk', disk: { path: '/', pool } } });
 const claim = { metadata: { name: 'data' }, spec: { pool: 'fast' } };
@@ -94,7 +95,7 @@ describe('apiserver: the rollout settings of an InstanceSet', () => {
   }
 
   it('accepts an image change with the Replace strategy, but no change of the volume claims', async () => {
-    assert.equal(await tryChange({ updateStrategy: null, template: { spec: { image: 'b' } } }), 'accepted');
+    assert.equal(await tryChange({ ...replacing, template: { spec: { image: 'b' } } }), 'accepted');
     assert.match(await tryChange(claiming), /volumeClaimTemplates: .*cannot be changed/);
   });
 
@@ -113,9 +114,9 @@ describe('apiserver: the rollout settings of an InstanceSet', () => {
       subjects: [{ apiGroup: rbac, kind: 'User', name: 'ann' }],
     });
     const asAnn = { 'impersonate-user': 'ann' };
-    assert.equal(await tryCreate({}, asAnn), 'accepted');
+    assert.equal(await tryCreate(replacing, asAnn), 'accepted');
     assert.match(await tryCreate(claiming, asAnn), /cannot create resource \\"storagevolumes/);
-    assert.match(await tryCreate(inPlace, asAnn), /cannot patch resource \\"instances/);
+    assert.match(await tryCreate({}, asAnn), /cannot patch resource \\"instances/);
     assert.match(await tryChange({ restartedAt: 'now' }, asAnn), /cannot patch resource \\"instances/);
   });
 
@@ -131,8 +132,8 @@ describe('apiserver: the rollout settings of an InstanceSet', () => {
       'accepted',
     );
     assert.match(
-      await tryCreate(inPlace),
-      /does not allow the snapshots of InPlace \(requires snapshots: true\)/,
+      await tryCreate({ updateStrategy: { onFailure: 'Restore' } }),
+      /does not allow the snapshots of onFailure: Restore \(requires snapshots: true\)/,
     );
     assert.match(await tryCreate(claiming), /does not allow pool fast in volume claim data/);
   });

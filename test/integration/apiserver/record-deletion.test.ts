@@ -37,10 +37,10 @@ describe('apiserver: what a deletion records for the trash', () => {
   before(async () => {
     server = await startTestApiServer();
     admin = connect({ name: 'ann', groups: ['system:masters'] });
+    // The Cluster has no `spec.trash`, as after an upgrade.
     const { metadata } = await create(clusters, { name: 'cluster' }, {});
     const level = { status: { featureLevel: 5 } };
     await admin.mergePatch(clusters, metadata, level, { subresource: 'status' }, signal);
-    await admin.mergePatch(clusters, metadata, { spec: { trash: { retentionHours: 24 } } }, {}, signal);
   });
   after(async () => {
     clients.dispose();

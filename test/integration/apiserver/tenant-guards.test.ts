@@ -112,7 +112,10 @@ describe('apiserver: what a tenant can reach', () => {
       const from = { kind: 'Snapshot', name: 'db.snap' };
       const attempts = [
         ['Instance', { from }],
-        ['InstanceSet', { replicas: 1, template: { spec: { image: 'db-copy' } } }],
+        [
+          'InstanceSet',
+          { replicas: 1, updateStrategy: { type: 'Replace' }, template: { spec: { image: 'db-copy' } } },
+        ],
         ['Image', { source: { snapshot: from.name } }],
         ['Snapshot', { of: { kind: 'Instance', name: 'web' }, image: 'db-copy' }],
         ['StorageVolume', { pool: 'local', from }],

@@ -102,8 +102,8 @@ describe('cli: common mistakes of new users', function () {
     assert.equal((await api.send('GET', `${inBlue}/storagevolumes/www`)).code, 200);
   });
 
-  it('lets several launches at once share a volume that is new', async () => {
-    const lines = [1, 2, 3, 4].map((n) => `launch small twin${n} -v both:/both --no-wait -n blue`);
+  it('lets several launches at once read a volume that is new', async () => {
+    const lines = [1, 2, 3, 4].map((n) => `launch small twin${n} -v both:/both:ro --no-wait -n blue`);
     for (const { code, stderr } of await Promise.all(lines.map((line) => muster(line))))
       assert.equal(code, 0, stderr);
   });

@@ -116,7 +116,7 @@ describe('cli and apiserver: objects that others depend on', function () {
   });
 
   it('warns of each write that detaches a deleted volume', async () => {
-    await create('StorageVolume', 'doomed', { pool: 'local' });
+    await create('StorageVolume', 'doomed', { pool: 'local', shared: true });
     await create('Profile', 'data', attach('doomed'));
     await create('Instance', 'own', { image: 'i', profiles: [], ...attach('doomed') });
     await create('Instance', 'heir', { image: 'i', profiles: ['data'] });

@@ -179,11 +179,9 @@ describe('cli: safeguards for commands with unexpected effects', function () {
     await forced;
   });
 
-  it('lists the volumes that a copy and an export do not include', async () => {
+  it('lists the volumes of an instance', async () => {
     await make('Instance', 'db', withVolume('data'));
     assert.match((await muster('info db -n blue')).stdout, /^Volume: data at \/srv$/m);
-    assert.match((await muster('copy db trial -n blue')).stderr, /data at \/srv is not copied: trial uses/);
-    assert.match((await muster('export db -n blue')).stderr, /data at \/srv is not included/);
   });
 
   it('names the volumes that a restore leaves as they are', async () => {

@@ -93,7 +93,12 @@ describe('controllers', function () {
   it('places concurrently created instances on one member when they reference the same new volume', async () => {
     const metadata = { name: 'data', namespace: 'default' };
     const { apiVersion, kind } = storageVolumes;
-    await cluster.create(storageVolumes, { apiVersion, kind, metadata, spec: { pool: 'default' } });
+    await cluster.create(storageVolumes, {
+      apiVersion,
+      kind,
+      metadata,
+      spec: { pool: 'default', shared: true },
+    });
     const devices = { data: { type: 'disk', disk: { path: '/srv', volume: 'data' } } } as const;
     const names = Array.from({ length: 6 }, (_, index) => `web-${index}`);
     await Promise.all(

@@ -12,7 +12,7 @@ import { readRows } from '../../support/clients/muster-as.ts';
 import { eventually } from '../../support/eventually.ts';
 import { SimMembers } from '../../support/members/sim-members.ts';
 
-const inPlace = { updateStrategy: { type: 'InPlace' } } as const;
+const inPlace = { updateStrategy: { type: 'InPlace', onFailure: 'Restore' } } as const;
 
 describe('daemon: rollouts on simulated hosts', function () {
   this.timeout(180_000);
@@ -36,7 +36,12 @@ describe('daemon: rollouts on simulated hosts', function () {
       .items;
   }
   async function create(name: string, spec: Partial<InstanceSetSpec>): Promise<readonly Instance[]> {
-    await sim.create(instanceSets, name, { replicas: 2, template: { spec: { image: 'busybox' } }, ...spec });
+    await sim.create(instanceSets, name, {
+      replicas: 2,
+      updateStrategy: { type: 'Replace' },
+      template: { spec: { image: 'busybox' } },
+      ...spec,
+    });
     await until(name);
     return list(name);
   }
@@ -127,7 +132,7 @@ describe('daemon: rollouts on simulated hosts', function () {
     const before = await create('held', {
       ...inPlace,
       paused: true,
-      updateStrategy: { type: 'InPlace', maxUnavailable: 2 },
+      updateStrategy: { type: 'InPlace', onFailure: 'Restore', maxUnavailable: 2 },
     });
     await sim.patch(instances, 'held-0', { spec: { running: false } });
     await change('held', { description: 'new' });
@@ -147,7 +152,9 @@ describe('daemon: rollouts on simulated hosts', function () {
   });
 
   it('restarts and replaces replicas with a surge replica, which it then removes', async () => {
-    const before = await create('wide', { updateStrategy: { maxUnavailable: 0, maxSurge: 1 } });
+    const before = await create('wide', {
+      updateStrategy: { type: 'Replace', maxUnavailable: 0, maxSurge: 1 },
+    });
     assert.equal((await muster('restart wide')).code, 0);
     await until('wide');
     assert.equal(await compare('wide', before), 'restarted restarted');

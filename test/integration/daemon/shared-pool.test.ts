@@ -64,7 +64,7 @@ describe('daemon: a pool that all members share', function () {
     await sim.create(storageVolumes, 'data', { pool: 'common', member: 'n1' });
     await sim.until(storageVolumes, 'data', ({ status }) => isTrue(status, 'Ready'));
     await launch('web', 'n2', { devices: { root, data } });
-    await sim.create(snapshots, 'early', { of: { kind: 'Instance', name: 'web' } });
+    await sim.create(snapshots, 'early', { of: { kind: 'Instance', name: 'web' }, withVolumes: false });
     await sim.until(snapshots, 'early', ({ status }) => isTrue(status, 'Ready'));
     await assertAllOn('n2');
   });

@@ -53,7 +53,10 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
   });
 
   /** A member with one pool, whose object the test may change. */
-  const open = async (source: string, spec: StoragePool['spec'] = { driver: 'dir' }) => {
+  const open = async (
+    source: string,
+    spec: StoragePool['spec'] = { driver: 'dir', dir: { requiresSource: false } },
+  ) => {
     const clusterApi = new MemoryClusterApi();
     const records = createRecordStore<PoolRecord>(at('records'));
     const cache: { pool: StoragePool | undefined } = { pool: undefined };
@@ -151,8 +154,8 @@ describe('hostagent/storage/pool-agent, on real directories', () => {
     });
   }
 
-  it('neither creates nor removes a source that is required to exist', async () => {
-    const world = await open(at('disk'), { driver: 'dir', dir: { requiresSource: true } });
+  it('neither creates nor removes a source by default', async () => {
+    const world = await open(at('disk'), { driver: 'dir' });
     assert.match((await world.run())?.message ?? '', /the directory does not exist/);
     assert.equal(existsSync(at('disk')), false);
     mkdirSync(at('disk'));

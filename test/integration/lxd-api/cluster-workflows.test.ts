@@ -67,7 +67,7 @@ describe('lxd-api: a cluster with the real lxc', function () {
     const spec = {
       driver: 'dir',
       members: [{ name: 'n1', source }],
-      dir: { optionalQuotas: true, requiresSource: true },
+      dir: { optionalQuotas: true },
     };
     assert.deepEqual(await read(), { ...spec, rsyncKiBPerSecond: 2_048 });
     await run('lxc storage unset fast rsync.bwlimit');

@@ -103,7 +103,12 @@ describe('manifests: a site in Git', function () {
     const namespace = 'default';
     const [git] = await Promise.all([site.server.create('ordered'), makeTenant(site.api, namespace)]);
     const buildSet = (image: string) =>
-      buildObject('InstanceSet', 'db', { replicas: 1, template: { spec: { image } } }, { namespace });
+      buildObject(
+        'InstanceSet',
+        'db',
+        { replicas: 1, updateStrategy: { type: 'Replace' }, template: { spec: { image } } },
+        { namespace },
+      );
     const add = (name: string, spec: Partial<GitRepository['spec']> = {}) =>
       site.api.apply(
         gitRepositories,

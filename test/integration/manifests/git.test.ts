@@ -680,7 +680,11 @@ describe('daemon: a Git repository', function () {
   describe('a Git sync write that would erase data', () => {
     const volume = build('StorageVolume', 'data', { pool: 'local' });
     const set = (replicas: number) =>
-      build('InstanceSet', 'web', { replicas, template: { spec: { image: 'a' } } });
+      build('InstanceSet', 'web', {
+        replicas,
+        updateStrategy: { type: 'Replace' },
+        template: { spec: { image: 'a' } },
+      });
     const fail: GitServer['intercept'] = (_, response) => Boolean(response.writeHead(503).end());
     const readDrifted = async () => findCondition((await read()).status, 'Drifted');
     const waitForWithheld = (pattern: RegExp): Promise<void> =>
@@ -757,9 +761,9 @@ describe('daemon: a Git repository', function () {
     });
 
     it('waits under a hold policy until a commit that contains the write is approved', async () => {
-      const uid = await scaleWhileSuspended({ hold: 'DataLoss' });
+      const uid = await scaleWhileSuspended({ hold: 'Disruption' });
       assert.match(await change({ suspend: false }), /^Applied/);
-      await waitForWithheld(/spec.hold is set; commit the change, or undo it by hand$/);
+      await waitForWithheld(/spec.hold forbids that; commit the change, or undo it by hand$/);
       const kubectlEnv = { ...process.env, KUBECONFIG: `${cluster.dataDir('n1')}/admin.kubeconfig` };
       const { code, stdout } = await tryMuster({ kubectlEnv }, ['git', 'status', 'main', '-n', namespace]);
       assert.deepEqual([code, /Withheld:\n {2}InstanceSet/.test(stdout)], [1, true], stdout);

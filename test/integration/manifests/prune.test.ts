@@ -150,7 +150,7 @@ describe('manifests: pruning', function () {
   });
 
   it('deletes what leaves together in order, and keeps what an undeletable instance uses', async () => {
-    await begin('admin', { prune: 'All' });
+    await begin('admin', { prune: 'All', hold: 'None' });
     const stuck = buildInstance('web', { profiles: ['base'] }, { finalizers: ['example.com/hold'] });
     const secret = build('Secret v1', 'login');
     const guarded = buildInstance('db', {
@@ -274,6 +274,19 @@ describe('manifests: pruning', function () {
     assert.deepEqual(await readSubjects(), [account]);
     await add(binding);
     assert.deepEqual(await readSubjects(), [account, user]);
+  });
+
+  it('holds a commit by default that erases a disk, or takes a volume from an instance', async () => {
+    await begin('admin', { prune: 'All' });
+    const buildVolume = (name: string) => build('StorageVolume', name, { spec: { pool: 'local' } });
+    const root = { type: 'disk', disk: { path: '/', pool: 'local' } };
+    const using = (volume: string) =>
+      buildInstance('db', { devices: { root, data: { type: 'disk', disk: { path: '/data', volume } } } });
+    await add(buildVolume('old'), using('old'));
+    await untilReady('db');
+    assert.match(await add(buildVolume('new'), using('new')), /^CommitHeld/);
+    assert.match(await add(using('old')), /^Applied/);
+    assert.match(await remove(using('old')), /^CommitHeld/);
   });
 
   it('leaves the former instance to a rename, and keeps the renamed one after a revert', async () => {
@@ -406,7 +419,7 @@ describe('manifests: pruning', function () {
     await site.untilGone(buildBinding('leaver'));
   });
 
-  it('keeps a used profile of a directory of manifests, and deletes its instances', async () => {
+  it('keeps a used profile and an instance of a directory of manifests, unless that allows its deletion', async () => {
     await begin('admin');
     const write = (object: KubernetesObject) =>
       writeFile(path.join(directory, `${object.kind}.yaml`), JSON.stringify(object));
@@ -421,6 +434,17 @@ describe('manifests: pruning', function () {
       );
     });
     assert(await isLasting(buildProfile()));
+    await rm(path.join(directory, 'Instance.yaml'));
+    await eventually('the second warning', 10_000, async () => {
+      const { status } = (await site.api.get(members, { name: 'n1' }, neverAborted)) ?? {};
+      assert.match(findCondition(status, 'ManifestProblems')?.message ?? '', /web is left over: a revert/);
+    });
+    await write(
+      buildInstance('web', { profiles: ['base'] }, { annotations: { 'muster.dev/prune': 'always' } }),
+    );
+    await eventually('the annotation', 10_000, async () =>
+      assert((await site.get(buildInstance('web')))?.metadata.annotations?.['muster.dev/prune']),
+    );
     await rm(path.join(directory, 'Instance.yaml'));
     await site.untilGone(buildInstance('web'), buildProfile());
   });

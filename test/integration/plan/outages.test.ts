@@ -308,7 +308,11 @@ describe('plan: outages and obstacles', function () {
       buildObject(
         'InstanceSet',
         'pool',
-        { replicas: 2, template: { spec: { image: 'busybox', resources: { cpus } } } },
+        {
+          replicas: 2,
+          updateStrategy: { type: 'Replace' },
+          template: { spec: { image: 'busybox', resources: { cpus } } },
+        },
         metadata,
       );
     for (const name of ['web', 'db', 'solo', 'off']) await members.remove(instances, name);

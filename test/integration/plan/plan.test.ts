@@ -20,6 +20,7 @@ const buildInstance = (name: string, spec: object = {}, metadata: object = {}) =
 const buildSet = (name: string, memory: string, spec: object = {}) =>
   buildObject('InstanceSet', name, {
     replicas: 2,
+    updateStrategy: { type: 'Replace' },
     template: { spec: { image: 'busybox', resources: { memory } } },
     ...spec,
   });
@@ -132,7 +133,7 @@ describe('plan: on three members', function () {
     const template = { spec: { image: 'busybox', config: { 'environment.A': 'b' } } };
     assert.deepEqual(await effectsOf(buildSet('kept', '', { ...inPlace, template, replicas: 1 })), [
       'Instance kept-0: Change Restart',
-      'Instance kept-1: Delete Erase',
+      'Instance kept-1: Change Stop',
       'InstanceSet kept: Change',
     ]);
   });
@@ -144,7 +145,9 @@ describe('plan: on three members', function () {
   });
 
   it('lists the temporary replica of maxSurge', async () => {
-    const surging = buildSet('pool', '80Mi', { updateStrategy: { maxSurge: 1, maxUnavailable: 0 } });
+    const surging = buildSet('pool', '80Mi', {
+      updateStrategy: { type: 'Replace', maxSurge: 1, maxUnavailable: 0 },
+    });
     assert((await effectsOf(surging)).includes('Instance pool-2: Create Delete'));
   });
 

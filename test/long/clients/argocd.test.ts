@@ -20,7 +20,7 @@ const buildSet = (template: object, paused = false) => ({
   metadata: { name: 'db', annotations: { 'argocd.argoproj.io/sync-options': 'ServerSideApply=true' } },
   spec: {
     replicas: 2,
-    updateStrategy: { type: 'InPlace' },
+    updateStrategy: { type: 'InPlace', onFailure: 'Restore' },
     progressDeadlineSeconds: 10,
     paused,
     template: { spec: { image: 'busybox', ...template } },

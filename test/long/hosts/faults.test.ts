@@ -9,6 +9,7 @@ import { findCondition } from '../../../src/api/conditions.ts';
 import { images, instances, networks, storagePools } from '../../../src/api/generated/resources.ts';
 import type { Resource } from '../../../src/api/resource.ts';
 import type { Reconcilable } from '../../../src/hostagent/shared/agent-tools.ts';
+import { runMuster } from '../../support/clients/run-muster.ts';
 import { useTestCluster } from '../../support/cluster.ts';
 import { fillDisk, freeDisk, mountSmallDisk } from '../../support/disks/small-disk.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -74,7 +75,11 @@ describe('long: a fault is reported, leaves no partial state, and clears when it
     await using _disk = { [Symbol.asyncDispose]: await mountSmallDisk(disk, 32) };
     await runCommand('chmod', ['711', disk]);
     const source = path.join(disk, 'pool');
-    await apply(storagePools, 'small', { driver: 'dir', members: [{ name: 'n1', source }] });
+    await apply(storagePools, 'small', {
+      driver: 'dir',
+      dir: { requiresSource: false },
+      members: [{ name: 'n1', source }],
+    });
     await untilReady(storagePools, 'small');
     await fillDisk(disk, 1);
     await launch('big', inPool('small'));
@@ -83,7 +88,8 @@ describe('long: a fault is reported, leaves no partial state, and clears when it
     assertNotMade('big');
     await freeDisk(disk);
     await untilReady(instances, 'big');
-    await open().kubectl(['delete', 'instance/big', 'storagepool/small']);
+    await runMuster(open(), ['delete', '--force', '--purge', 'big']);
+    await open().kubectl(['delete', 'storagepool/small']);
   });
 
   it('reports a missing tool', async () => {

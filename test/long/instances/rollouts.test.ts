@@ -56,7 +56,7 @@ describe('cluster: an in-place rollout of containers', function () {
       metadata: { name: 'db' },
       spec: {
         replicas: 3,
-        updateStrategy: { type: 'InPlace' },
+        updateStrategy: { type: 'InPlace', onFailure: 'Restore' },
         progressDeadlineSeconds: 12,
         template: { spec },
       },

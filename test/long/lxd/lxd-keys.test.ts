@@ -123,7 +123,7 @@ describe('long: the keys that LXD profiles use', function () {
       await run(`muster exec plain -- sh -c 'touch /root/own; head -n 1 /proc/self/uid_map' | xargs`),
       '0 4000 1',
     );
-    await run('muster delete --force plain; muster storage delete plain');
+    await run('muster delete --force --purge plain; muster storage delete plain');
   });
 
   it('names a wrong line of raw.lxc and a missing module, and starts once they are fixed', async () => {

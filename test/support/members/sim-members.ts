@@ -40,7 +40,7 @@ export class SimMembers {
     const started = new SimMembers(daemons);
     await started.create(images, 'busybox', { source: { file: 'busybox.tar.xz', member: 'n1' } });
     // So that a test can check that nothing is left.
-    await started.patch(clusters, 'cluster', { spec: { trash: null } });
+    await started.patch(clusters, 'cluster', { spec: { trash: { retentionHours: 0 } } });
     return started;
   }
 

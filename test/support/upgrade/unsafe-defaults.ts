@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 
+import { instanceSets, storageVolumes } from '../../../src/api/generated/resources.ts';
 import { tryMuster } from '../clients/run-muster.ts';
 import type { TestCluster } from '../cluster.ts';
 import { eventually } from '../eventually.ts';
@@ -37,6 +38,24 @@ export function useUnsafeDefaults(cluster: () => TestCluster, muster: Muster, is
     await expectWhole('former');
   }
 
+  async function createData(): Promise<void> {
+    await muster('volume create local common --target n1', ...(isImitated() ? ['security.shared=true'] : []));
+    for (const name of ['published', 'former']) await muster(`volume attach local common ${name} /common`);
+    const { apiVersion, kind } = instanceSets;
+    const spec = { replicas: 1, template: { spec: { image: 'busybox' } } };
+    await cluster().apply({ apiVersion, kind, metadata: { name: 'ledger' }, spec });
+    await muster('rollout status ledger');
+    await inside('ledger-0', 'echo kept >/note');
+  }
+
+  async function expectDataKept(): Promise<void> {
+    const patch = JSON.stringify({ spec: { template: { metadata: { labels: { team: 'shop' } } } } });
+    await cluster().kubectl(['patch', 'instanceset/ledger', '--type=merge', '-p', patch]);
+    await muster('rollout status ledger');
+    assert.equal(await inside('ledger-0', 'cat /note'), 'kept\n');
+    assert.equal((await cluster().get(storageVolumes, 'common')).spec.shared, true);
+  }
+
   return {
     async create(): Promise<void> {
       await muster('cluster grant default/published addresses=tcp:0.0.0.0:8080');
@@ -50,6 +69,7 @@ export function useUnsafeDefaults(cluster: () => TestCluster, muster: Muster, is
       const revocation = JSON.stringify([{ op: 'remove', path: '/spec/hostAccess/1' }]);
       await cluster().kubectl(['patch', 'cluster/cluster', '--type=json', '-p', revocation]);
       await muster('start former');
+      await createData();
       await mkdir(place());
       await muster(
         `backup create plain ${place()} --member n1`,
@@ -67,6 +87,7 @@ export function useUnsafeDefaults(cluster: () => TestCluster, muster: Muster, is
       if (!isImitated()) assert.match(stdout, /backup set plain --key-file/);
       await muster('restart former --force');
       await expectConfined();
+      await expectDataKept();
       await muster('backup run plain');
     },
 

@@ -29,11 +29,15 @@ const setNames = ['replaced', 'kept'];
 export const firstChanges: readonly PlanChange[] = [
   create('Profile', 'app', {}),
   create('StoragePool', 'other', { driver: 'dir' }),
-  create('InstanceSet', 'replaced', { replicas: 2, template: { spec: usual } }),
+  create('InstanceSet', 'replaced', {
+    replicas: 2,
+    updateStrategy: { type: 'Replace' },
+    template: { spec: usual },
+  }),
   create('InstanceSet', 'kept', {
     replicas: 2,
     template: { spec: usual },
-    updateStrategy: { type: 'InPlace' },
+    updateStrategy: { type: 'InPlace', onFailure: 'Restore' },
   }),
   ...['a', 'b', 'c'].map((name) => create('Instance', name, usual)),
 ];

@@ -53,7 +53,7 @@ export async function applyWebSet(
     apiVersion: musterApiVersion,
     kind: 'InstanceSet',
     metadata: { name: 'web' },
-    spec: { replicas, template },
+    spec: { replicas, template, updateStrategy: { type: 'Replace' } },
   });
   const targets = [{ instanceSelector: { matchLabels: labels } }];
   await cluster.apply(

@@ -14,8 +14,12 @@ import { previousCommit } from '../../support/bare-hosts/previous-release.ts';
 /** New fields that may be written while the level is held, each with the reason why the previous release may ignore it. */
 const harmless: Readonly<Record<string, string>> = {
   'BackupSchedule.spec.encryption': 'without a key, it writes unencrypted backups anyway',
+  'BackupSchedule.status.markedDestination': 'it writes to any directory that exists',
   'BackupSchedule.status.unencryptedUntil': 'it restores only backups with the current key',
   'Cluster.status.upgradeHold.blockers': 'it cannot raise the level',
+  'GitRepository.spec.hold=None': 'it holds no commit, as without the field',
+  'InstanceSet.spec.updateStrategy.onFailure': 'it always restores',
+  'Instance.status.setBackID': 'a VM that it starts gets another generation ID, which is always safe',
 };
 
 interface Schema {
@@ -65,7 +69,7 @@ describe('crds: compatibility with the previous release', function () {
     const refused = gatedFields
       .filter(([level]) => level === ownFeatureLevels.newest)
       .map(([, { kind }, ...steps]) => [kind, ...steps]);
-    const covering = [...refused, ...Object.keys(harmless).map((field) => field.split('.'))];
+    const covering = [...refused, ...Object.keys(harmless).map((field) => field.split(/[.=]/))];
     const isCovered = (names: readonly string[]): boolean =>
       covering.some((steps) =>
         steps.every((step, at) => (step instanceof RegExp ? step.test(names[at] ?? '') : step === names[at])),

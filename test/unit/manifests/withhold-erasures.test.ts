@@ -33,7 +33,9 @@ function decide({ fetched, spec, erasure, isApplied = true }: Case): string | un
 describe('manifests/git/withhold-erasures', () => {
   const approved = { hold: 'DataLoss', approvedCommit: 'c1' } as const;
   const cases: readonly (readonly [string, Case, string | undefined])[] = [
-    ['a later fetch has found no other commit', {}, undefined],
+    ['a later fetch has found no other commit, and nothing is held', { spec: { hold: 'None' } }, undefined],
+    ['the repository has its default settings', {}, 'held'],
+    ['only disposable disks are erased', { erasure: { loss: { text: '', isDisposable: true } } }, undefined],
     ['the fetch began before the drift was seen', { fetched: { serial: 1 } }, 'awaitsFetch'],
     ['the object has changed again', { erasure: { live: buildConfigMap('a', '2') } }, 'awaitsFetch'],
     ['the spec has changed since the fetch', { fetched: { generation: 1 } }, 'awaitsFetch'],

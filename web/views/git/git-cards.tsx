@@ -18,7 +18,11 @@ interface Props {
   readonly repository: GitRepository;
 }
 
-const holdTexts = { DataLoss: 'Commits that erase data', Disruption: 'Commits that disrupt or erase' };
+const holdTexts = {
+  DataLoss: 'Commits that erase data',
+  Disruption: 'Commits that disrupt or erase',
+  None: 'Nothing',
+};
 const pruneTexts = {
   KeepData: 'Deleted, unless they hold data',
   All: 'Deleted with their data',
@@ -98,7 +102,7 @@ function Source({ repository: { metadata, spec } }: Props) {
           ['Follows', spec.branch ?? spec.tag ?? spec.commit ?? 'The default branch'],
           ['Directory', spec.path],
           ['Waits for', dependencies?.length === 0 ? undefined : dependencies],
-          ['Held for approval', spec.hold === undefined ? 'Nothing' : holdTexts[spec.hold]],
+          ['Held for approval', holdTexts[spec.hold ?? 'DataLoss']],
           ['Manual changes', spec.drift === 'Report' ? 'Reported' : 'Reverted'],
           ['Removed objects', pruneTexts[spec.prune ?? 'KeepData']],
         ]}

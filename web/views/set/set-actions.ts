@@ -40,7 +40,7 @@ export async function rollBack(
 
 function hasFailed(set: InstanceSet): boolean {
   const { metadata, spec, status: { revisions, rollout } = {} } = set;
-  if (rollout === undefined || rollout.phase === 'Updating' || spec.updateStrategy?.type !== 'InPlace')
+  if (rollout === undefined || rollout.phase === 'Updating' || spec.updateStrategy?.type === 'Replace')
     return false;
   const isOfTemplate = revisions?.some((one) => one.hash === rollout.hash && isCurrent(set, one)) === true;
   return isOfTemplate && metadata.annotations?.[retryAnnotation] !== rollout.id;

@@ -25,7 +25,7 @@ export function SetCards({ set }: Props) {
   const meter = (label: string, done = 0) => (
     <Meter label={label} isProgress share={done / spec.replicas} text={`${done} of ${spec.replicas}`} />
   );
-  const isInPlace = spec.updateStrategy?.type === 'InPlace';
+  const isInPlace = spec.updateStrategy?.type !== 'Replace';
   return (
     <>
       <Card title="Rollout" isWide>

@@ -106,13 +106,18 @@ async function askToRestore(snapshot: Snapshot): Promise<void> {
   const { name, kind } = snapshot.spec.of;
   const place = { ...snapshot.metadata, name };
   const source = await readObject<Instance | StorageVolume>(snapshotSources[kind], place);
+  const isRootOnly = promptForVolumes(source).length > 0 && snapshot.status?.capture?.volumes === undefined;
   const write = toCreate(
     operations,
-    buildOperation(source, { action: 'Restore', snapshot: snapshot.metadata.name }),
+    buildOperation(source, {
+      action: 'Restore',
+      snapshot: snapshot.metadata.name,
+      ...(isRootOnly && { withVolumes: false }),
+    }),
   );
   askToWrite({
     writes: [write],
-    title: `Restore ${nameClearly(place)} to ${shortNameOf(snapshot)}?`,
+    title: `Restore ${isRootOnly ? 'only the root disk of ' : ''}${nameClearly(place)} to ${shortNameOf(snapshot)}?`,
     mustBe: nameClearly(place),
     confirm: 'Restore',
     isDanger: true,
@@ -183,7 +188,7 @@ function askForSchedule(source: KubernetesObject): void {
         initial: initialOf('expiry'),
         isOptional: true,
       },
-      ...promptForVolumes(source, valueAt(source, ['spec', 'snapshots', 'withVolumes']) === true),
+      ...promptForVolumes(source, valueAt(source, ['spec', 'snapshots', 'withVolumes']) !== false),
     ],
     confirm: 'Save',
     run: ({ values: { schedule, expiry, disks } }) =>

@@ -12,7 +12,7 @@ export function takeSnapshot(
   { kind, metadata }: KubernetesObject,
   snapshot: string,
   days?: number,
-  withVolumes?: true,
+  withVolumes?: false,
 ): Promise<Snapshot> {
   const { name, namespace = '' } = metadata;
   const of = { kind: kind === 'Instance' ? kind : 'StorageVolume', name } as const;

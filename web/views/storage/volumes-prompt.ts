@@ -9,25 +9,26 @@ import type { Prompt } from '../../widgets/ask.tsx';
 const rootOnly = 'Root disk only';
 const allDisks = 'Root disk and volumes';
 
-/** Offers the choice of `--with-volumes`, for an instance that has writable volumes. */
-export function promptForVolumes(source: KubernetesObject, isChosen = false): readonly Prompt<'disks'>[] {
+/** Offers the choice of `--without-volumes`, for an instance that has writable volumes. */
+export function promptForVolumes(source: KubernetesObject, isChosen = true): readonly Prompt<'disks'>[] {
   if (source.kind !== instances.kind) return [];
   const instance = source as Instance; // checked above
   const volumes = listWritableVolumes(
     expandWithExistingProfiles(instance, profilesInNamespaceOf(instance)).devices,
   );
-  if (volumes.length === 0 && !isChosen) return [];
+  if (volumes.length === 0 && isChosen) return [];
   return [
     {
       name: 'disks',
       label: 'Disks',
       hint: `Volumes: ${volumes.join(', ') || 'none'}. A database needs all its disks from the same instant.`,
-      choices: [rootOnly, allDisks],
+      choices: [allDisks, rootOnly],
       initial: isChosen ? allDisks : rootOnly,
     },
   ];
 }
 
-export function readWithVolumes(disks: string | undefined): true | undefined {
-  return disks === allDisks ? true : undefined;
+/** Undefined leaves the choice to the API, which includes the volumes that only the instance writes. */
+export function readWithVolumes(disks: string | undefined): false | undefined {
+  return disks === rootOnly ? false : undefined;
 }

@@ -12,9 +12,13 @@ import { musterGroup } from '../../../api/meta.ts';
 import { clusterName } from '../../../api/names.ts';
 import { deletedByAnnotation, readRetentionHours, skipTrashAnnotation } from '../../../api/storage/trash.ts';
 import { asObject, valueAt, type JsonObject } from '../../../base/json-object.ts';
+import type { Disk } from '../../admission/disk-places.ts';
 import type { AdmissionRequest, WriteDeps } from '../../admission/admission-rule.ts';
 import { viewStore } from '../../admission/store-view.ts';
+import { findTrashShortage } from '../../admission/trash-promise.ts';
 import { requirePermission } from '../../authz/authorizer.ts';
+import { identifyRole } from '../../declared/identify-writer.ts';
+import { forbiddenWrite } from '../../registry/refusals.ts';
 import { metadataOf, withMetadata } from '../../registry/metadata-of.ts';
 import { prefixOf } from '../../registry/storage-key.ts';
 
@@ -54,6 +58,10 @@ export function recordDeletion(
   const isSpare = user.name === transferUser && valueAt(marked, ['spec', 'hold']) !== undefined;
   const { annotations } = viewStore(store).get(namespaces, { name: namespace })?.metadata ?? {};
   const isPurged = purge === true || isSpare || annotations?.[skipTrashAnnotation] === 'true';
+  // Muster's own deletions follow a decision that was made before, such as an expiry, and would only keep the pool full.
+  const isChecked = !isPurged && !['controller', 'transfer'].includes(identifyRole({ user }));
+  const shortage = isChecked ? findTrashShortage(viewStore(store), marked as unknown as Disk) : undefined; // validated when written
+  if (shortage !== undefined) throw forbiddenWrite(kind, place.name, shortage);
   const noted = { by, ...(isPurged && { purge: true }) };
   return { ...marked, status: { ...asObject(marked['status']), deletion: noted } };
 }

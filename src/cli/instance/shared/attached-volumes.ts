@@ -1,11 +1,8 @@
-import { ignoreReasons } from '../../../api/api-error.ts';
 import { listCapturedVolumes } from '../../../api/capture/with-volumes.ts';
-import { describeMissingFeature, lacksFeature } from '../../../api/cluster/features.ts';
 import type { Instance } from '../../../api/generated/instance.ts';
-import { profiles, clusters } from '../../../api/generated/resources.ts';
+import { profiles } from '../../../api/generated/resources.ts';
 import type { Snapshot } from '../../../api/generated/snapshot.ts';
 import { expandWithExistingProfiles, type ExpandedInstance } from '../../../api/instance/expand-instance.ts';
-import { clusterName } from '../../../api/names.ts';
 import { sanitizeLine } from '../../../base/sanitize-line.ts';
 import type { ClusterConnection } from '../../shared/cluster-connection.ts';
 import { listIfAllowed } from './require-existing.ts';
@@ -44,16 +41,12 @@ export async function reportVolumes(
     console.error(`note: volume ${sanitizeLine(volume)} ${fate}`);
 }
 
-/** A member of the previous release would ignore the option. A user who may not read the Cluster relies on admission. */
-export async function requireWithVolumesFeature(
-  { clusterApi, signal }: ClusterConnection,
-  command: string,
-): Promise<void> {
-  const cluster = await clusterApi
-    .get(clusters, { name: clusterName }, signal)
-    .catch(ignoreReasons('Forbidden'));
-  if (lacksFeature(cluster?.status, 'withVolumes'))
-    throw new Error(
-      `"muster ${command} --with-volumes" ${describeMissingFeature(cluster?.status, 'withVolumes')}`,
-    );
+export interface VolumeFlags {
+  readonly withVolumes?: boolean;
+  readonly withoutVolumes?: boolean;
+}
+
+/** Undefined leaves the choice to the API, which includes the volumes that only the instance writes. */
+export function readVolumeFlags({ withVolumes, withoutVolumes }: VolumeFlags): boolean | undefined {
+  return withoutVolumes === true ? false : withVolumes;
 }

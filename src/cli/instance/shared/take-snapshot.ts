@@ -33,7 +33,7 @@ export async function takeSnapshotOf(
   const created = await createObject(connection, snapshots, name, { spec });
   const taken = await waitForSnapshot(connection, created).catch(async (error: unknown) => {
     // A group is never retried, so its Snapshots would only block the name and use up a quota.
-    if (withVolumes === true && !connection.signal.aborted)
+    if (created.spec.withVolumes === true && !connection.signal.aborted)
       await connection.clusterApi
         .delete(snapshots, created.metadata, { uid: created.metadata.uid ?? '' }, connection.signal)
         .catch(() => undefined);

@@ -76,7 +76,11 @@ export function viewVolume(volume: StorageVolume, users: readonly UsedByEntry[] 
     type: 'custom',
     description: spec.description ?? '',
     pool: spec.pool,
-    config: toLxdConfig(volumeRules, volume),
+    // In LXD, only a block volume has `security.shared`.
+    config: toLxdConfig(
+      volumeRules,
+      spec.contentType === 'block' ? volume : { ...volume, spec: { ...spec, shared: undefined } },
+    ),
     content_type: spec.contentType ?? 'filesystem',
     location: status?.member ?? '',
     project: metadata.namespace,

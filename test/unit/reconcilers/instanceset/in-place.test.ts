@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { InstanceSet, InstanceSetSpec } from '../../../../src/api/generated/instance-set.ts';
 import type { Instance } from '../../../../src/api/generated/instance.ts';
+import type { Operation } from '../../../../src/api/generated/operation.ts';
 import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
 import { formatTimestamp } from '../../../../src/api/formats/timestamp.ts';
 import { buildReplica, hashTemplate } from '../../../../src/api/instance/instance-set.ts';
@@ -12,12 +13,15 @@ import { buildReplicas, buildSet } from '../../../support/controllers/instance-s
 
 const releaseOf = ({ spec }: Instance): string => spec.config?.['user.release'] ?? '';
 
-/** A set of three with `InPlace`, and members that act at once. A disk holds the releases that have run on it. */
+const restoring = { type: 'InPlace', onFailure: 'Restore' } as const;
+
+/** A set of three that restores its disks after a failure, and members that act at once. A disk holds the releases that have run on it. */
 class World {
   set: InstanceSet;
   readonly replicas = new Map(buildReplicas('0o 1o 2o').map((one) => [one.metadata.name, one]));
   readonly disks = new Map(this.replicas.keys().map((name) => [name, 'old']));
   readonly snapshots = new Map<string, Snapshot & { content: string }>();
+  readonly operations = new Map<string, Operation>();
   /** Returns the reason why a replica is not ready. */
   findTrouble: (name: string, release: string) => string | undefined = () => undefined;
   isRefused = false;
@@ -28,7 +32,7 @@ class World {
   maxUnready = 0;
 
   constructor(spec: Partial<InstanceSetSpec> = {}) {
-    this.set = buildSet({ updateStrategy: { type: 'InPlace' }, progressDeadlineSeconds: 5, ...spec });
+    this.set = buildSet({ updateStrategy: restoring, progressDeadlineSeconds: 5, ...spec });
   }
 
   /** One pass a second. The leader dies in pass `crashAt`, after its writes and before it stores the status. */
@@ -43,7 +47,7 @@ class World {
           [...this.snapshots.values()].filter(({ spec }) => spec.of.name === name),
         hasInstance: () => false,
         hasVolume: () => false,
-        getOperation: () => undefined,
+        getOperation: (name: string) => this.operations.get(name),
       };
       const { status, batches, outcome } = planStep(this.set, surroundings, this.nowMs);
       for (const write of batches.flat()) this.#apply(write);
@@ -72,19 +76,20 @@ class World {
       return;
     }
     assert.notEqual(verb, 'delete');
-    if (!this.isRefused) this.#store(object as Instance);
+    if (object.kind === 'Operation') this.#restore(object as Operation);
+    else if (!this.isRefused) this.#store(object as Instance);
   }
 
-  #store({ metadata, spec, status, ...head }: Instance): void {
+  #restore(operation: Operation): void {
+    const { of, snapshot = '' } = operation.spec;
+    this.disks.set(of.name, this.snapshots.get(snapshot)?.content ?? 'lost');
+    const outcome = { phase: 'Succeeded', reason: 'Succeeded', message: '' } as const;
+    this.operations.set(operation.metadata.name, { ...operation, status: { outcome } });
+  }
+
+  #store({ metadata, ...rest }: Instance): void {
     const { name } = metadata;
-    const { restore } = spec;
-    if (restore !== undefined) this.disks.set(name, this.snapshots.get(restore.snapshot)?.content ?? 'lost');
-    const replica = {
-      ...head,
-      metadata: { ...metadata, uid: name, generation: 1 },
-      spec,
-      status: { ...status, restored: restore },
-    };
+    const replica = { ...rest, metadata: { ...metadata, uid: name, generation: 1 } };
     const disk = this.disks.get(name);
     if (disk?.endsWith(releaseOf(replica)) !== true)
       this.disks.set(name, `${disk ?? ''}+${releaseOf(replica)}`);
@@ -123,13 +128,24 @@ describe('reconcilers/instanceset, in place', () => {
       assert.equal(new World().run(20, crashAt).describe(), `Ready, ${allChanged}, 0 snapshots`);
   });
 
+  it('halts by default, and keeps what the replicas have written when the template is reverted', () => {
+    const world = new World({ updateStrategy: { type: undefined } });
+    world.findTrouble = (name, release) => (name === 'web-1' && release === 'new' ? 'NotReady' : undefined);
+    assert.equal(
+      world.run(60).describe(),
+      'ProgressDeadlineExceeded, old:old new:old+new new:old+new, 0 snapshots',
+    );
+    world.set.spec.template = { spec: buildReplicas('0o')[0]?.spec ?? {} };
+    assert.equal(world.run(20).describe(), 'Ready, old:old old:old+new+old old:old+new+old, 0 snapshots');
+  });
+
   it('rolls back every disk and spec, in whichever reconcile the leader dies', () => {
     for (let crashAt = 0; crashAt < 35; crashAt += 1)
       assert.equal(breakLast().run(40, crashAt).describe(), rolledBack);
   });
 
   it('changes no more replicas than maxUnavailable with a change that never works', () => {
-    const world = new World({ updateStrategy: { type: 'InPlace', maxUnavailable: 2 } });
+    const world = new World({ updateStrategy: { ...restoring, maxUnavailable: 2 } });
     world.findTrouble = (_name, release) => (release === 'new' ? 'NotReady' : undefined);
     assert.deepEqual([world.run(30).describe(), world.maxUnready], [rolledBack, 2]);
   });

@@ -8,18 +8,21 @@ import { planReplicas } from '../../../../src/reconcilers/instanceset/plan-repli
 import { buildReplicas, buildSet } from '../../../support/controllers/instance-sets.ts';
 
 const inPlace = { updateStrategy: { type: 'InPlace' } } as const;
+const byDefault = buildSet({ updateStrategy: { type: undefined } });
 const failed = buildSet(inPlace, {
   rollout: { id: 'a', hash: hashTemplate(buildSet()), phase: 'RolledBack' },
 });
 
 function summarize(set: InstanceSet, given: string): string {
-  const { create, remove, replace, update, restart, surge } = planReplicas(set, buildReplicas(given));
+  const { create, remove, scale, replace, update, restart, surge } = planReplicas(set, buildReplicas(given));
   const afterOf = (changes: typeof update): readonly Instance[] => changes.map(({ after }) => after);
   const name = ({ metadata, spec }: Instance): string =>
     `${metadata.name.slice(4)}${spec.config?.['user.release'] === 'old' ? 'o' : ''}`;
   return Object.entries({
     create,
     remove,
+    stop: afterOf(scale).filter(({ spec }) => spec.running === false),
+    start: afterOf(scale).filter(({ spec }) => spec.running !== false),
     replace: afterOf(replace),
     update: afterOf(update),
     restart,
@@ -34,7 +37,10 @@ describe('reconcilers/instanceset/plan-replicas, with three replicas', () => {
   for (const [name, set, given, want] of [
     ['has nothing to do', buildSet(), '0 1 2', ''],
     ['scales', buildSet(), '1 2x 3 4x', 'create 0 2, remove 3'],
-    ['replaces by default', buildSet(), '0o 1o 2 3o', 'remove 3o, replace 1 0'],
+    ['replaces on request', buildSet(), '0o 1o 2 3o', 'remove 3o, replace 1 0'],
+    ['erases no disk by default', byDefault, '0o 1o 2 3o 4od', 'stop 3o, update 1 0'],
+    ['starts a kept replica with the present template', byDefault, '0 1 2od', 'start 2'],
+    ['removes a temporary replica by default too', byDefault, '0 1 2 3t', 'remove 3'],
     ['updates in place', buildSet(inPlace), '0o 1o', 'create 2, update 1 0'],
     [
       'only scales while paused',

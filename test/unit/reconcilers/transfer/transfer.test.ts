@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { isAheadOfSource, replicatedAtAnnotation } from '../../../../src/api/link/replica.ts';
 import { copyLabelsAndAnnotations } from '../../../../src/api/copy-labels-and-annotations.ts';
 import type { Instance, InstanceSpec } from '../../../../src/api/generated/instance.ts';
 import type { Snapshot } from '../../../../src/api/generated/snapshot.ts';
@@ -15,7 +16,7 @@ import {
   type InstanceOrVolume,
 } from '../../../../src/reconcilers/transfer/evaluate-plan.ts';
 import {
-  createCopyNames,
+  nameSnapshotCopy,
   digestOf,
   listTransferableSnapshots,
   renameSnapshot,
@@ -223,7 +224,20 @@ describe('reconcilers/transfer', () => {
     assert.notEqual(digestOf('a', 'bc'), digestOf('ab', 'c'));
   });
 
-  it('gives two snapshots with the same name distinct, stable names', () => {
+  it('finds a replica that is newer than the last copy that its source knows of', () => {
+    const replica = {
+      apiVersion: '',
+      kind: '',
+      metadata: { name: 'web', annotations: { [replicatedAtAnnotation]: '2027-01-02T00:00:00Z' } },
+    };
+    const known = ['2027-01-01T00:00:00Z', '2027-01-02T00:00:00Z', undefined];
+    assert.deepEqual(
+      known.map((copiedAt) => isAheadOfSource(replica, copiedAt)),
+      [true, false, false],
+    );
+  });
+
+  it('gives a snapshot a distinct, stable name if other content has its own', () => {
     const build = (name: string, from?: string): Snapshot => ({
       apiVersion: 'muster.dev/v1alpha1',
       kind: 'Snapshot',
@@ -233,8 +247,14 @@ describe('reconcilers/transfer', () => {
     const first = build('a');
     const second = build('web.a');
     const other = `shop.a-${digestOf('web.a')}`;
-    const nameCopy = createCopyNames([first, second], [build('shop.a', 'a')]);
-    assert.deepEqual([nameCopy(first, 'shop.a'), nameCopy(second, 'shop.a')], ['shop.a', other]);
-    assert.equal(createCopyNames([second], [build(other, 'web.a')])(second, 'shop.a'), other);
+    const copies = [build('shop.a', 'a')];
+    assert.deepEqual(
+      [first, second].map((one) => nameSnapshotCopy(one, 'shop.a', copies)),
+      ['shop.a', other],
+    );
+    assert.equal(nameSnapshotCopy(second, 'shop.a', [build(other, 'web.a')]), other);
+    assert.equal(nameSnapshotCopy(second, 'shop.a', [build('shop.a', 'replaced')]), other);
+    // In a failback, the original of a copy is already there.
+    assert.equal(nameSnapshotCopy(build('shop.a', 'a'), 'a', [first]), 'a');
   });
 });

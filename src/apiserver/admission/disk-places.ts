@@ -1,10 +1,10 @@
-import type { Instance } from '../api/generated/instance.ts';
-import { profiles, storagePools, storageVolumes } from '../api/generated/resources.ts';
-import type { StoragePoolStatusMember } from '../api/generated/storage-pool.ts';
-import type { StorageVolume } from '../api/generated/storage-volume.ts';
-import { expandWithExistingProfiles } from '../api/instance/expand-instance.ts';
-import { findRootDisk } from '../api/instance/root-disk.ts';
-import type { StoreView } from '../apiserver/admission/store-view.ts';
+import type { Instance } from '../../api/generated/instance.ts';
+import { profiles, storagePools, storageVolumes } from '../../api/generated/resources.ts';
+import type { StoragePoolStatusMember } from '../../api/generated/storage-pool.ts';
+import type { StorageVolume } from '../../api/generated/storage-volume.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
+import { findRootDisk } from '../../api/instance/root-disk.ts';
+import type { StoreView } from './store-view.ts';
 
 export type Disk = Instance | StorageVolume;
 

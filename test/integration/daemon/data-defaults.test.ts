@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict';
+import { globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { secrets } from '../../../src/api/builtin.ts';
+import { isTrue } from '../../../src/api/conditions.ts';
+import * as kinds from '../../../src/api/generated/resources.ts';
+import { outOfServiceLabel } from '../../../src/api/instance/out-of-service.ts';
+import { neverAborted } from '../../support/build-objects.ts';
+import { tryMuster } from '../../support/clients/run-muster.ts';
+import { SimMembers } from '../../support/members/sim-members.ts';
+
+const { instances, instanceSets, storageVolumes } = kinds;
+const devices = { data: { type: 'disk', disk: { volume: 'data', path: '/data' } } } as const;
+
+describe('with default settings, nothing erases or mixes data', function () {
+  this.timeout(120_000);
+  this.bail(true); // each case continues from the previous one
+  let sim: SimMembers;
+  async function muster(line: string, wantedCode = 0): Promise<string> {
+    const KUBECONFIG = path.join(sim.daemons.dataDir('n1'), 'admin.kubeconfig');
+    const words = line.replaceAll('~', sim.daemons.root).split(' ');
+    const { code, stdout, stderr } = await tryMuster({ kubectlEnv: { ...process.env, KUBECONFIG } }, words);
+    assert.equal(code, wantedCode, `muster ${line}: ${stdout}${stderr}`);
+    return stdout + stderr;
+  }
+  const untilReady = (name: string) =>
+    sim.until(
+      instances,
+      name,
+      ({ metadata, status }) => isTrue(status, 'Ready') && status?.observedGeneration === metadata.generation,
+    );
+  /** A file on the root disk, and one on the volume. */
+  async function listFiles(name: string): Promise<string[]> {
+    const { spec, status } = await untilReady(name);
+    const roots = globSync(
+      `${sim.daemons.dataDir(status?.member ?? '')}/pools/local/instances/default_${name}_*/rootfs`,
+    );
+    const attached = spec.devices?.['data']?.disk?.volume;
+    const volume =
+      attached && (await sim.until(storageVolumes, attached, (one) => isTrue(one.status, 'Ready')));
+    const disks = [roots.find((one) => !one.includes('@')), ...(volume ? [volume.status?.path] : [])];
+    return disks.map((disk) => `${disk}/note`);
+  }
+  const write = async (name: string, text: string) =>
+    (await listFiles(name)).forEach((file) => writeFileSync(file, text));
+  const read = async (name: string) => (await listFiles(name)).map((file) => readFileSync(file, 'utf8'));
+
+  before(async () => {
+    sim = await SimMembers.start();
+    await sim.create(storageVolumes, 'data', { pool: 'local' });
+    await sim.create(instances, 'db', { image: 'busybox', devices });
+    await sim.patch(instances, 'db', { metadata: { labels: { app: 'db', team: 'shop' } } });
+    await sim.create(kinds.networkACLs, 'closed', {
+      instanceSelector: { matchLabels: { app: 'db' } },
+      ingress: { rules: [] },
+    });
+    await write('db', 'monday');
+  });
+  after(() => sim.daemons[Symbol.asyncDispose]());
+
+  it('restores the root disk together with its volume, and asks before it mixes two times', async () => {
+    await muster('snapshot db whole');
+    await muster('snapshot db root --without-volumes');
+    await write('db', 'tuesday');
+    assert.match(await muster('restore db root', 1), /lacks volume data.*--without-volumes/);
+    await muster('restore db whole');
+    assert.deepEqual(await read('db'), ['monday', 'monday']);
+  });
+
+  it("gives a copy and an import their own volume, the original's ACLs and no traffic", async () => {
+    assert.match(await muster('copy db staging'), /no forward selects it/);
+    await muster('export db ~/db.tar --instance-only');
+    await muster('import ~/db.tar imported');
+    for (const name of ['staging', 'imported']) {
+      assert.deepEqual(await read(name), ['monday', 'monday']);
+      await write(name, 'test');
+      assert.partialDeepStrictEqual((await untilReady(name)).metadata.labels, {
+        app: 'db',
+        [outOfServiceLabel]: 'true',
+      });
+    }
+    assert.deepEqual(await read('db'), ['monday', 'monday']);
+  });
+
+  it('attaches a volume read-only that is left out of a copy or an export', async () => {
+    await muster('copy db bare --without-volumes');
+    await muster('export db ~/bare.tar --instance-only --without-volumes');
+    assert.match(await muster('import ~/bare.tar bare-import'), /volume data is attached read-only/);
+    for (const name of ['bare', 'bare-import']) {
+      assert.equal((await untilReady(name)).spec.devices?.['data']?.disk?.readOnly, true);
+      await muster(`delete ${name}`);
+    }
+  });
+
+  it("keeps a replica's root disk through a change of the template and a scale-down", async () => {
+    await sim.create(instanceSets, 'ledger', { replicas: 1, template: { spec: { image: 'busybox' } } });
+    await write('ledger-0', 'orders');
+    const template = { metadata: { labels: { team: 'shop' } }, spec: { resources: { memory: '256Mi' } } };
+    for (const spec of [{ template }, { replicas: 0 }, { replicas: 1 }]) {
+      await sim.patch(instanceSets, 'ledger', { spec });
+      await muster('rollout status ledger');
+      await sim.until(
+        instances,
+        'ledger-0',
+        ({ status }) => status?.state === (spec.replicas === 0 ? 'Stopped' : 'Running'),
+      );
+      assert.deepEqual(await read('ledger-0'), ['orders']);
+    }
+    for (const spec of [{ image: 'other' }, { cloudInit: { userData: '#cloud-config' } }])
+      await assert.rejects(
+        sim.patch(instanceSets, 'ledger', { spec: { template: { spec } } }),
+        /set .*type to Replace/,
+      );
+  });
+
+  it('restores a backup beside its original without its traffic, and keeps the key', async () => {
+    mkdirSync(path.join(sim.daemons.root, 'nas'));
+    await muster('backup create nas ~/nas --member n1 --key-file ~/key --selector team=shop,app=db');
+    await muster('backup run nas');
+    await muster('backup restore ~/nas --key-file ~/key --instance db --as db-before');
+    assert.equal((await untilReady('db-before')).metadata.labels?.[outOfServiceLabel], 'true');
+    const key = { namespace: 'muster-system', name: 'backup-nas' };
+    await assert.rejects(sim.api.delete(secrets, key, {}, neverAborted), /schedule nas need its key/);
+  });
+
+  it('writes no backup into a mount point whose mount is gone', async () => {
+    const place = path.join(sim.daemons.root, 'nas');
+    renameSync(place, `${place}-away`);
+    mkdirSync(place);
+    assert.match(await muster('backup run nas', 1), /probably not mounted/);
+    assert.deepEqual(globSync('*', { cwd: place }), []);
+  });
+
+  it('has a trash without its field, and keeps the pool of an item', async () => {
+    await sim.patch(kinds.clusters, 'cluster', { spec: { trash: null } });
+    await sim.create(kinds.storagePools, 'spare', { driver: 'dir' });
+    await sim.create(storageVolumes, 'old', { pool: 'spare', member: 'n1' });
+    await sim.until(storageVolumes, 'old', ({ status }) => isTrue(status, 'Ready'));
+    await sim.remove(kinds.storagePools, 'spare');
+    await sim.remove(storageVolumes, 'old');
+    await sim.until(kinds.storagePools, 'spare', ({ status }) =>
+      JSON.stringify(status).includes('used by trash item'),
+    );
+    assert.match(await muster('storage delete spare', 2), /has disks in the trash/);
+    await muster('trash restore --volume old');
+    await muster('volume delete spare old --purge');
+    await sim.untilGone(kinds.storagePools, 'spare');
+  });
+});
