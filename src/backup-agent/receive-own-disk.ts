@@ -17,9 +17,10 @@ import { createDirectoryProbe } from '../backup/directory-probe.ts';
 import {
   chooseStore,
   openBackupDestination,
-  readScheduleKey,
+  readScheduleKeys,
   type DestinationDeps,
 } from '../backup/open-backup-destination.ts';
+import { openWithAnyKey } from '../backup/open-backup.ts';
 import { requireMemberEndpoint, type DiskStreamDeps } from '../backup/open-content.ts';
 import { answerRelayedRequest, openRelayedStore } from '../backup/relayed-store.ts';
 import { createDeadline } from '../base/deadline.ts';
@@ -89,8 +90,12 @@ export function createRestoreSubresources(deps: ReceivingDeps): readonly Streame
       return openRelayedStore(await requireMemberEndpoint(deps, relay, signal), path, { backup, schedule });
     });
     if (order.isEncrypted === false) return new BackupDirectory(store, backup);
-    const key = await readScheduleKey(destinations, await getSchedule(schedule, signal), signal);
-    return new BackupDirectory(store, backup, key);
+    const { key, formerKeys } = await readScheduleKeys(
+      destinations,
+      await getSchedule(schedule, signal),
+      signal,
+    );
+    return (await openWithAnyKey(store, backup, [key, ...formerKeys], signal)).directory;
   }
 
   async function receiveDisk(call: SubresourceRequest): Promise<void> {

@@ -4,7 +4,8 @@ import { crc32 } from 'node:zlib';
 import type { KnownRange } from '../api/storage/known-range.ts';
 import { isJsonObject, parseJson } from '../base/json-object.ts';
 import { backupHeaderFormats, type BackupIndex, type BackupHeader, type StoredFile } from './backup-index.ts';
-import type { BackupKey } from './encryption.ts';
+import { describeError } from '../base/describe-error.ts';
+import { WrongKeyError, type BackupKey } from './encryption.ts';
 import { measureDigestAndSize } from './measure.ts';
 import { addHeaderToChecksum } from './pieces-checksum.ts';
 import { Repository } from './restic/repository.ts';
@@ -182,7 +183,9 @@ export class BackupDirectory {
     if (chunks === undefined) throw new Error(`${this.#id}/${name} is missing`);
     if (this.#key === undefined) return chunks;
     const plain = await this.#key.decrypt(chunks).catch((cause: unknown) => {
-      throw new Error(`${this.#id}/${name} cannot be decrypted with this key`, { cause });
+      const isWrongKey = describeError(cause).includes('no identity matched');
+      const message = `${this.#id}/${name} cannot be decrypted with this key`;
+      throw new (isWrongKey ? WrongKeyError : Error)(message, { cause });
     });
     return failingAs(`${this.#id}/${name} is damaged, or cannot be read`, plain);
   }

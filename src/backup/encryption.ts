@@ -46,3 +46,5 @@ export async function parseKey(text: string, what: string): Promise<BackupKey> {
     },
   };
 }
+
+export class WrongKeyError extends Error {}

@@ -8,7 +8,7 @@ import type { ClusterReader } from '../runtime/cluster-api.ts';
 import { BackupDirectory } from './backup-directory.ts';
 import { isBucket, type BackupStore, type BucketAccess } from './backup-store.ts';
 import { isStartedBy } from './catalog.ts';
-import { parseKey, type BackupKey } from './encryption.ts';
+import { parseKeys, WrongKeyError, type BackupKey } from './encryption.ts';
 import { findLockedBackup } from './lock/locked-backups.ts';
 import {
   openStoreAtVersions,
@@ -18,7 +18,7 @@ import {
   type VersionList,
 } from './lock/version-list.ts';
 import { openBackupStore } from './open-backup-store.ts';
-import type { OpenedBackup } from './open-backup.ts';
+import { openWithAnyKey, type OpenedBackup } from './open-backup.ts';
 
 export interface DestinationDeps {
   readonly clusterApi: Pick<ClusterReader, 'get'>;
@@ -32,6 +32,8 @@ export interface DestinationDeps {
 export interface BackupDestination {
   readonly backupStore: BackupStore;
   readonly key: BackupKey | undefined;
+  /** The keys below the first in the schedule's Secret, which open earlier backups. */
+  readonly formerKeys?: readonly BackupKey[];
   /** When the schedule got its key, if it may have earlier backups. */
   readonly unencryptedUntil?: string | undefined;
   /** The schedule's newest list. The cluster has its digest, so a false list cannot replace it. */
@@ -46,8 +48,8 @@ export async function openBackupDestination(
   const { spec, status } = schedule;
   const backupStore = await openScheduleStore(deps, schedule, signal);
   const versionList = status?.versionList?.to === spec.to ? status.versionList : undefined;
-  const key = await readScheduleKey(deps, schedule, signal);
-  return { backupStore, key, unencryptedUntil: status?.unencryptedUntil, versionList };
+  const keys = await readScheduleKeys(deps, schedule, signal);
+  return { backupStore, ...keys, unencryptedUntil: status?.unencryptedUntil, versionList };
 }
 
 export async function openScheduleStore(
@@ -68,14 +70,15 @@ export async function openScheduleStore(
   return openBackupStore(to, readAccess, resolved);
 }
 
-export async function readScheduleKey(
+export async function readScheduleKeys(
   deps: DestinationDeps,
   { spec: { keySecretName } }: BackupSchedule,
   signal: AbortSignal,
-): Promise<BackupKey | undefined> {
-  if (keySecretName === undefined) return undefined;
+): Promise<Required<Pick<BackupDestination, 'formerKeys' | 'key'>>> {
+  if (keySecretName === undefined) return { key: undefined, formerKeys: [] };
   const { need } = await readSecret(deps, keySecretName, signal);
-  return parseKey(need('key'), `Secret ${keySecretName}`);
+  const [key, ...formerKeys] = await parseKeys(need('key'), `Secret ${keySecretName}`);
+  return { key, formerKeys };
 }
 
 /** Opens a finished backup of either format with its schedule's credentials and key. */
@@ -91,9 +94,9 @@ export async function openBackupAtDestination(
   const mayLackKey = unencryptedUntil !== undefined && isStartedBy(id, Date.parse(unencryptedUntil));
   const key = mayLackKey && !label.isEncrypted ? undefined : destination.key;
   if (label.isEncrypted !== (key !== undefined))
-    throw new Error(`backup ${id} was not written with the schedule's current key`);
-  const directory = new BackupDirectory(backupStore, id, key);
-  return { label, index: await directory.readIndex(signal), directory };
+    throw new WrongKeyError(`backup ${id} was not written with the schedule's current key`);
+  const keys = key === undefined ? [key] : [key, ...(destination.formerKeys ?? [])];
+  return { label, ...(await openWithAnyKey(backupStore, id, keys, signal)) };
 }
 
 /** Returns undefined once its locks have ended, because later prunes may then have removed what it names. */

@@ -6,7 +6,7 @@ import { BackupDirectory } from './backup-directory.ts';
 import { listMissingBackupItems, type BackupIndex, type BackupHeader } from './backup-index.ts';
 import type { BackupStore } from './backup-store.ts';
 import { chooseBackup, listBackups, splitBackupDirectory } from './catalog.ts';
-import { parseKeys, type BackupKey } from './encryption.ts';
+import { parseKeys, WrongKeyError, type BackupKey } from './encryption.ts';
 import {
   findLockedBackup,
   listBackupsIncludingLocked,
@@ -48,10 +48,7 @@ export async function openBackup(
   const destination = await openBackupStore(place, () => readBucketAccess(environment));
   const { backupStore, label } = await locateBackup(destination, { id, listDigest }, signal, report);
   const keys = await readKeys(label.id, label.isEncrypted, keyFile);
-  const { directory, index } = await readWithAny(keys, async (key) => {
-    const one = new BackupDirectory(backupStore, label.id, key);
-    return { directory: one, index: await one.readIndex(signal) };
-  });
+  const { directory, index } = await openWithAnyKey(backupStore, label.id, keys, signal);
   report(`backup ${label.id} of ${label.startedAt} is ${label.state.toLowerCase()}`);
   if (backupStore !== destination) {
     const lock =
@@ -63,6 +60,18 @@ export async function openBackup(
   if (label.isSelective) report(`it has only the disks that schedule ${label.schedule} selects`);
   for (const line of listMissingBackupItems(index)) report(`it lacks ${line}`);
   return { label, index, directory };
+}
+
+export function openWithAnyKey(
+  backupStore: BackupStore,
+  id: string,
+  keys: readonly (BackupKey | undefined)[],
+  signal: AbortSignal,
+): Promise<Omit<OpenedBackup, 'label'>> {
+  return readWithAny(keys, async (key) => {
+    const directory = new BackupDirectory(backupStore, id, key);
+    return { directory, index: await directory.readIndex(signal) };
+  });
 }
 
 /** Returns the archive in a file of `muster backup store`. */
@@ -134,7 +143,7 @@ async function readWithAny<T>(
     try {
       return await read(key);
     } catch (error) {
-      failure = error;
+      if (failure === undefined || failure instanceof WrongKeyError) failure = error;
     }
   }
   throw failure;

@@ -27,7 +27,7 @@ import {
 import {
   openBackupDestination,
   openScheduleStore,
-  readScheduleKey,
+  readScheduleKeys,
   type DestinationDeps,
 } from './open-backup-destination.ts';
 import {
@@ -130,7 +130,7 @@ async function findProblem(
   signal: AbortSignal,
 ): Promise<ScheduleProblem | undefined> {
   const checks = {
-    KeyMissing: () => readScheduleKey(deps, schedule, signal),
+    KeyMissing: () => readScheduleKeys(deps, schedule, signal),
     // A directory is looked at only while it is new, so that a disk that sleeps between runs is not woken.
     DestinationMissing: async () =>
       isBucket(schedule.spec.to) ||

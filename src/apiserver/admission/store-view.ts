@@ -16,7 +16,8 @@ export interface StoreView {
 interface Write {
   readonly prefix: string;
   readonly place: NamespacedName;
-  readonly object: JsonObject;
+  /** Undefined for a deletion. */
+  readonly object: JsonObject | undefined;
 }
 
 /** Decodes an entry once for all callers, which must not modify the result. */

@@ -1,5 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import { namespaces } from '../../api/builtin.ts';
+import { findCondition } from '../../api/conditions.ts';
 import { summarizeRestorePoint, inheritBackupsAnnotation } from '../../api/cluster/restore-point.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules, restorePoints } from '../../api/generated/resources.ts';
@@ -16,6 +17,7 @@ import { createWorkQueue, type WorkResult } from '../../runtime/work-queue.ts';
 import { listOpeningPaths } from '../backup-directory.ts';
 import { isBucket } from '../backup-store.ts';
 import { listBackups } from '../catalog.ts';
+import { WrongKeyError } from '../encryption.ts';
 import { createMissingPathFinder } from '../missing-paths.ts';
 import {
   openBackupDestination,
@@ -69,14 +71,23 @@ export async function reconcilePoints(deps: PointDeps, signal: AbortSignal): Pro
   await queue.run(signal);
 }
 
-function describeVersion({ metadata: { uid, annotations }, spec }: BackupSchedule): string {
+function describeVersion(schedule: BackupSchedule): string {
+  const {
+    metadata: { uid, annotations },
+    spec,
+  } = schedule;
   return JSON.stringify([
+    lacksKey(schedule),
     uid,
     spec.to,
     spec.member,
     spec.keySecretName,
     annotations?.[inheritBackupsAnnotation],
   ]);
+}
+
+function lacksKey({ status }: BackupSchedule): boolean {
+  return findCondition(status, readyCondition)?.reason === 'KeyMissing';
 }
 
 async function reconcile(
@@ -92,7 +103,12 @@ async function reconcile(
   if (schedule !== undefined && schedule.spec.member !== deps.member) return undefined;
   const { items } = await clusterApi.list(restorePoints, { fieldSelector: `spec.schedule=${name}` }, signal);
   // Delete revoked RestorePoints first, so that this works even if the destination cannot be reached.
-  const granted = await retain(deps, items, (one) => isRestorePointGranted(schedule, one), signal);
+  const granted = await retain(
+    deps,
+    items,
+    (one) => isRestorePointGranted(schedule, one) && !(schedule && lacksKey(schedule)),
+    signal,
+  );
   if (schedule === undefined) return undefined;
   const version = describeVersion(schedule);
   const needs = known?.version === version ? known.needs : new Map<string, readonly string[]>();
@@ -181,6 +197,10 @@ async function publishAll(
       done.set(id, paths);
     } catch (error) {
       signal.throwIfAborted();
+      if (error instanceof WrongKeyError) {
+        ids.delete(id);
+        await retain(deps, own, () => false, signal);
+      }
       failures.push(describeError(error));
     }
   }

@@ -9,7 +9,7 @@ import { scheduleOfBackup } from '../../backup/catalog.ts';
 import {
   openBackupAtDestination,
   openBackupDestination,
-  readScheduleKey,
+  readScheduleKeys,
   type DestinationDeps,
 } from '../../backup/open-backup-destination.ts';
 import type { OpenedBackup } from '../../backup/open-backup.ts';
@@ -54,7 +54,7 @@ export async function openScheduledBackup(
             backup,
             schedule,
           }),
-          key: await readScheduleKey(deps, stored, signal),
+          ...(await readScheduleKeys(deps, stored, signal)),
           unencryptedUntil: stored.status?.unencryptedUntil,
         };
   return { ...(await openBackupAtDestination(destination, backup, signal)), relay, schedule };

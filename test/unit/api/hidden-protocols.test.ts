@@ -16,6 +16,7 @@ describe('code that reads the text of a message', () => {
   const allowed = {
     'what an earlier release has written': ['api/legacy-messages.ts'],
     "another program's output": [
+      'backup/backup-directory.ts',
       'cli/adopt/source-side.ts',
       'consensus/engine/database.ts',
       'hostagent/ceph/plan.ts',
