@@ -132,7 +132,7 @@ export async function requireSpace(
     'NoSpace',
     `allocating ${humanizeBytes(bytes)} for pool ${name} at ${source}: ` +
       `${Math.floor(freeBytes / 1024 ** 2)} MiB are free, and ${humanizeBytes(spareBytes)} must stay free; ` +
-      'free some space, or lower spec.size',
+      `free some space, or lower spec.size${bytes > 0 ? '; or accept a sparse file with btrfs.preallocate=false' : ''}`,
   );
 }
 

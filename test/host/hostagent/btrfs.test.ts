@@ -168,12 +168,12 @@ describe('host: hostagent: a btrfs pool and its backing storage', function () {
       run('umount', '--lazy', below);
     });
 
-  it('keeps working on a full backing disk if its file is preallocated', async () => {
+  it('keeps working on a full backing disk, because its file is preallocated', async () => {
     const below = join(test.dataDir, 'ext4');
     mkdirSync(below);
     run('mkfs.ext4', '-q', '-m', '0', `${below}.disk`, '800M');
     run('mount', '-o', 'loop', `${below}.disk`, below);
-    const pool = { ...build('fed', join(below, 'fed.img')), settings: { btrfs: { preallocate: true } } };
+    const pool = build('fed', join(below, 'fed.img'));
     const tooMuch = /allocating \S+ for pool fed at \S+: \d+ MiB are free/;
     await assert.rejects(apply(pool, { ...create, sizeBytes: 3 * sizeBytes }), tooMuch);
     run('fallocate', `--length=${sizeBytes}`, `${pool.source}.new-${pool.uid}`); // as a kill leaves it
@@ -189,6 +189,17 @@ describe('host: hostagent: a btrfs pool and its backing storage', function () {
     run('sh', '-c', starve, below, join(pools, 'fed', 'instances', 'default_web_1'));
     await apply(pool, { action: 'deleteVolume', name: 'default_web_1' }, remove);
     run('umount', '--lazy', below);
+  });
+
+  it('fills the holes of a sparse file at its next mount', async () => {
+    const pool = build('holey');
+    const isFilled = (): boolean => statSync(pool.source).blocks * 512 >= sizeBytes;
+    await apply({ ...pool, settings: { btrfs: { preallocate: false } } }, create);
+    assert(!isFilled());
+    run('umount', join(pools, 'holey'));
+    await apply(pool, create);
+    assert(isFilled());
+    await apply(pool, remove);
   });
 
   it('lets only one of two concurrent pools preallocate the same free space', async () => {

@@ -57,12 +57,19 @@ const heldExitCode = 75;
 
 // Reuses the file's loop device if it has one, because two devices for one file would corrupt it. The device detaches when its
 // last user closes it. If the kernel still has the file system but refuses to mount it, btrfs has aborted it.
+// Holes, as in the file of an earlier release, are filled if that takes at most half of the free space. Discards would reopen them.
 const mountFileScript = `
 ! mountpoint --quiet -- "$2" || exit 0
 mkdir -p -- "$2"
+options=
+holes=$(($(stat --dereference --format='%s - %b * %B' -- "$1")))
+free=$(($(stat --file-system --format='%S * %a' -- "$1")))
+if [ "$3" = true ] && [ $((2 * holes)) -le $free ]; then
+  fallocate --length="$(stat --dereference --format=%s -- "$1")" -- "$1" && options=,nodiscard
+fi
 device=$(losetup --find --nooverlap --direct-io=on --show -- "$1" 2>/dev/null) ||
   device=$(losetup --find --nooverlap --show -- "$1") || exit
-mount -t btrfs -o "user_subvol_rm_allowed$3" -- "$device" "$2"
+mount -t btrfs -o "user_subvol_rm_allowed$options" -- "$device" "$2"
 code=$?
 [ $code = 0 ] || ! ls -d /sys/fs/btrfs/*/devices/"\${device##*/}" >/dev/null 2>&1 || code=${heldExitCode}
 losetup --detach "$device"
@@ -126,9 +133,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
     if (classifyPoolSource(source) === 'disk')
       await script(mountDiskScript, [listUuids(pool), directory], signal, formatMs);
     if (classifyPoolSource(source) === 'file' && (await isOurs(pool, signal))) {
-      // Discards would return the preallocated space to the underlying disk.
-      const options = isPreallocated(pool) ? ',nodiscard' : '';
-      await script(mountFileScript, [source, directory, options], signal, formatMs).catch(
+      await script(mountFileScript, [source, directory, `${isPreallocated(pool)}`], signal, formatMs).catch(
         (error: unknown) => {
           throw isHostError(error) && error.failed?.exitCode === heldExitCode ? stillHeld(pool) : error;
         },
@@ -229,7 +234,7 @@ export function createBtrfsDisks(files: PoolFiles): BtrfsDisks {
 }
 
 function isPreallocated({ settings }: PoolRef): boolean {
-  return settings?.btrfs?.preallocate === true;
+  return settings?.btrfs?.preallocate !== false;
 }
 
 /** The UUID depends on the source, because a member may see other members' disks, as on a SAN, and must not mount them. */
