@@ -52,16 +52,17 @@ export function withRequestedErasures(plan: Effects, writes: readonly Write[]): 
   return { ...plan, objects: [...requested, ...plan.objects], types: new Set([...plan.types, 'Erase']) };
 }
 
-export function findRefusal(
+export function findEffect(
   { objects }: Effects,
   { resource, object: { metadata } }: Write,
+  wanted: EffectType,
 ): string | undefined {
   return objects
     .find(
       ({ kind, name, namespace }) =>
         name === metadata.name && kind === resource.kind && namespace === metadata.namespace,
     )
-    ?.effects.find(({ type }) => type === 'Refused')?.message;
+    ?.effects.find(({ type }) => type === wanted)?.message;
 }
 
 /** Returns each object with its consequences. Erasures come first, among the objects and within each. */

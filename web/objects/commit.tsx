@@ -10,7 +10,7 @@ import { requestPlan } from '../api/plan.ts';
 import { describeError, confirmedEffects } from '../api/request.ts';
 import { sendWrite, tryWrite } from '../api/write.ts';
 import { PlanEffects } from '../editor/plan-effects.tsx';
-import { findSeverity, findRefusal, harms, type Effects, type Severity } from '../model/effects.ts';
+import { findSeverity, findEffect, harms, type Effects, type Severity } from '../model/effects.ts';
 import { toCreate, type NewObject, type Write } from '../model/writes.ts';
 import { ask, typeToGoOn, type Question } from '../widgets/ask.tsx';
 import { Loading } from '../widgets/lazy.tsx';
@@ -43,6 +43,9 @@ export async function approve(writes: readonly Write[], intent: Intent) {
   const { plan, conflicts } = forecast;
   const refused = conflicts.filter(({ refusal }) => refusal !== undefined);
   if (refused.length > 0 && refused.length === writes.length) throw refused[0]?.refusal;
+  // A deletion that waits for its users cannot be cancelled.
+  const used = writes.find((write) => write.action === 'Delete' && findEffect(plan, write, 'Blocked'));
+  if (used) throw new Error(`${used.object.metadata.name} is in use.`);
   const harm = findSeverity(plan);
   const hasNewConflicts = conflicts.length > 0 && intent.knowsConflicts !== true;
   if (hasNewConflicts || harms.indexOf(harm) > harms.indexOf(intent.accepted ?? 'none'))
@@ -53,7 +56,7 @@ export async function approve(writes: readonly Write[], intent: Intent) {
     .filter(({ type }) => type === 'Erase')
     .map(({ message }) => message.replace(/;.*/, ''));
   return async <T extends KubernetesObject>(write: Write<T>): Promise<T> => {
-    const refusal = plan.types.has('Refused') ? findRefusal(plan, write) : undefined;
+    const refusal = findEffect(plan, write, 'Refused');
     if (refusal === undefined) return sendWrite(write);
     // A refused write has no planned effects, so it is never sent. The dry run gives the error with its reason and fields.
     await tryWrite(write);

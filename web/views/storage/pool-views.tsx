@@ -1,6 +1,13 @@
 import { Plug } from 'lucide';
 
-import { instances, members, storagePools, storageVolumes } from '../../../src/api/generated/resources.ts';
+import { instanceProfiles } from '../../../src/api/defaults.ts';
+import {
+  instances,
+  members,
+  profiles,
+  storagePools,
+  storageVolumes,
+} from '../../../src/api/generated/resources.ts';
 import type { StoragePool, StoragePoolStatusMember } from '../../../src/api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
 import { readBytes } from '../../../src/api/placement/demand.ts';
@@ -84,9 +91,14 @@ function askToAttach({
     confirm: 'Attach',
     async run({ values }) {
       const instance = await readObject(instances, refer(instances, values.instance, namespace));
-      if (Object.hasOwn(instance.spec.devices ?? {}, volume))
-        throw new Error(`${values.instance} already has a device named ${volume}`);
-      const devices = { [volume]: { type: 'disk', disk: { volume, path: values.path } } };
+      // The name of a profile's device would replace that.
+      const layers = await Promise.all(
+        instanceProfiles(instance.spec).map((name) => readObject(profiles, refer(profiles, name, namespace))),
+      );
+      const taken = [instance, ...layers].flatMap(({ spec }) => Object.keys(spec.devices ?? {}));
+      let device = volume;
+      while (taken.includes(device)) device += '-volume';
+      const devices = { [device]: { type: 'disk', disk: { volume, path: values.path } } };
       await changeAll(instances, [instance], `Attaching ${volume} to ${values.instance}.`, () => ({
         spec: { devices },
       }));
