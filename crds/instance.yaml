@@ -80,12 +80,11 @@ spec:
           x-kubernetes-validations:
             - rule: >-
                 self.spec.?image.orValue('') == oldSelf.spec.?image.orValue('') || !oldSelf.?status.imageDigest.hasValue() ||
-                self.spec.?rebuildOnImageUpdate.orValue(false) || oldSelf.?status.operation.action.orValue('') == 'Rebuild' ||
-                (has(self.spec.rebuild) && self.spec.rebuild != oldSelf.?status.rebuilt.orValue(''))
+                self.spec.?rebuildOnImageUpdate.orValue(false) || oldSelf.?status.operation.action.orValue('') == 'Rebuild'
               fieldPath: .spec.image
               message: >-
                 the image cannot be changed once the instance is created from it; create a new instance, or rebuild this one
-                with "muster rebuild", an Operation or spec.rebuild
+                with "muster rebuild" or an Operation
             - rule: >-
                 has(self.spec.renamedFrom) ? self.spec.renamedFrom == oldSelf.spec.?renamedFrom.orValue('') :
                 !has(oldSelf.spec.renamedFrom) || !oldSelf.?status.member.hasValue() || oldSelf.?status.imageDigest.hasValue()
@@ -272,9 +271,7 @@ spec:
                   maxLength: 253
                 rebuild:
                   description: >-
-                    Any string, such as the time. Each change stops the instance, recreates its root disk from the image, and
-                    starts it again if it should run. The root disk's data is lost; snapshots and volumes are kept. Removing the
-                    field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc rebuild.
+                    Removed. A stored value has no effect, and a new one is refused. Use an Operation with the action Rebuild.
                   type: string
                   x-muster-ref: none
                   minLength: 1
@@ -534,10 +531,8 @@ spec:
                         pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}$
                 restore:
                   description: >-
-                    Restores a Snapshot of this instance, once for each change of this field: the instance is stopped, its root
-                    disk is replaced by the snapshot, and it is started again if it should run. Later changes to the disk are
-                    lost. Keeping or removing the field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc
-                    restore.
+                    Internal. The Snapshot through which a Transfer delivers the root disk. Any other value has no effect, and is
+                    refused if it is new. Use an Operation with the action Restore.
                   type: object
                   required: [snapshot]
                   properties:
@@ -2763,7 +2758,7 @@ spec:
                       type: string
                       x-muster-ref: none
                 rebuilt:
-                  description: The value of spec.rebuild, or else the diskID of an Operation, at the last rebuild.
+                  description: Internal. Identifies the last rebuild.
                   type: string
                   x-muster-ref: none
                 state:
@@ -3399,8 +3394,7 @@ spec:
                       enum: [Waiting, Blocked, Started, Done]
                 pastRequests:
                   description: >-
-                    Internal. Hashes of the last 100 former values of spec.restore and spec.rebuild, which the API server does
-                    not accept again.
+                    Internal. No longer written.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
@@ -3409,8 +3403,7 @@ spec:
                     x-muster-ref: none
                 restored:
                   description: >-
-                    The value of spec.restore at the last restore, or when the root disk was created. While the two differ, a
-                    restore is in progress. Without spec.restore, it shows the last restore by an Operation.
+                    The last restore, by an Operation or a Transfer.
                   type: object
                   required: [snapshot]
                   properties:

@@ -113,6 +113,11 @@ spec:
                     read-only. For Restore: brings back the snapshot's volumes too, all or none. Default true if there are such
                     volumes, so a snapshot without them needs false.
                   type: boolean
+                purge:
+                  description: >-
+                    For Restore and Rebuild: erases the replaced disk instead of keeping it in the trash, which a pool that is short
+                    of space requires. A restore with volumes still uses the trash as far as space allows. Default false.
+                  type: boolean
                 withSettings:
                   description: >-
                     For Restore of an instance: also brings back the settings that the snapshot holds, before the disk. The
@@ -247,8 +252,7 @@ spec:
                   minimum: 0
                 request:
                   description: >-
-                    Internal. The value of spec.rebuild or spec.restore.request that this operation reports on. It has no timeout,
-                    and is cancelled by removing that field.
+                    Internal. No longer written. A stored operation with it fails, and changes nothing.
                   type: string
                   x-muster-ref: none
                   maxLength: 64

@@ -104,9 +104,6 @@ spec:
                 - rule: self.driver == 'btrfs' || !has(self.btrfs)
                   fieldPath: .btrfs
                   message: only for a pool with the driver btrfs
-                - rule: has(self.btrfs) == has(oldSelf.btrfs) && (!has(self.btrfs) || self.btrfs == oldSelf.btrfs)
-                  fieldPath: .btrfs
-                  message: cannot be changed; create a new pool and move the volumes
                 - rule: self.driver == 'lvm' || !has(self.lvm)
                   fieldPath: .lvm
                   message: only for a pool with the driver lvm
@@ -209,7 +206,7 @@ spec:
                     optionalQuotas:
                       description: >-
                         Accepts the size of a disk without enforcing it if the file system has no project quotas, as LXD does.
-                        Pools that are created through LXD's API have it. Default false: such a disk is not created.
+                        Pools that are created through LXD's API have it. A namespace with a storage quota cannot use such a pool. Default false: such a disk is not created.
                       type: boolean
                     requiresSource:
                       description: >-
@@ -217,14 +214,14 @@ spec:
                         directory is created, even where a disk should be mounted. Default true.
                       type: boolean
                 btrfs:
-                  description: For the driver btrfs. Cannot be changed.
+                  description: For the driver btrfs.
                   type: object
                   properties:
                     preallocate:
                       description: >-
                         Allocates the whole loop file up front, so that the pool keeps working when the underlying disk fills up,
-                        provided that its file system overwrites in place, as ext4 and XFS do. Default: space is allocated as it
-                        is written.
+                        provided that its file system overwrites in place, as ext4 and XFS do. A change applies at the next mount.
+                        With false, the file is sparse, and a full disk makes the pool read-only. Default true.
                       type: boolean
                 lvm:
                   description: >-
@@ -520,7 +517,7 @@ spec:
                         format: int64
                       shortOfSpace:
                         description: >-
-                          Less than a tenth is available, so the member drops items from the trash.
+                          Less than a tenth is available, so an erasure needs a purge, and running instances may displace trash items.
                         type: boolean
                       usedBytes:
                         description: The used space, in bytes.

@@ -171,9 +171,8 @@ spec:
                   maxLength: 64
                 restore:
                   description: >-
-                    Restores a Snapshot of this volume, once for each change of this field, when no running instance uses the
-                    volume. Later changes are lost. Keeping or removing the field has no effect, and a former value is refused.
-                    Prefer an Operation. LXD: lxc storage volume restore.
+                    Internal. The Snapshot through which a Transfer delivers the content. Any other value has no effect, and is
+                    refused if it is new. Use an Operation with the action Restore.
                   type: object
                   required: [snapshot]
                   properties:
@@ -435,8 +434,7 @@ spec:
                       enum: [Waiting, Blocked, Started, Done]
                 pastRequests:
                   description: >-
-                    Internal. Hashes of the last 100 former values of spec.restore, which the API server does
-                    not accept again.
+                    Internal. No longer written.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
@@ -444,7 +442,7 @@ spec:
                     type: string
                     x-muster-ref: none
                 restored:
-                  description: The value of spec.restore, or else the snapshot and diskID of an Operation, at the last restore.
+                  description: The last restore, by an Operation or a Transfer.
                   type: object
                   required: [snapshot]
                   properties:

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { replaceDisk } from '../../test/support/replace-disk.ts';
 import { EventEmitter, once } from 'node:events';
 import { link } from 'node:fs/promises';
 import path from 'node:path';
@@ -172,13 +173,8 @@ export class MusterSystem implements DiskSystem {
   }
 
   async restore(name: string): Promise<void> {
-    await this.#api.mergePatch(
-      instances,
-      { name, namespace },
-      { spec: { restore: { snapshot: name } } },
-      {},
-      this.#over.signal,
-    );
+    const found = await this.#api.get(instances, { name, namespace }, this.#over.signal);
+    await replaceDisk(this.#api, found, { action: 'Restore', snapshot: name });
     await this.#until(name, (found) => found?.status?.restored !== undefined);
   }
 

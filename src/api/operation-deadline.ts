@@ -5,7 +5,6 @@ import { longestDiskWorkMs } from './storage/disk-work.ts';
 const defaultTimeoutSeconds = 86_400;
 
 export function findDeadlineMs({ metadata, spec, status }: Operation): number {
-  if (spec.request !== undefined) return Infinity;
   const isCopying =
     status?.applied === true &&
     ((spec.to ?? spec.pool) !== undefined || usesBackupRestore(spec) || restoresVolumes(spec));

@@ -51,6 +51,8 @@ export function isRenameOrMove({ action }: Pick<OperationSpec, 'action'>): boole
  * the action's writes itself, and each of them is checked as usual.
  */
 export function isOperationUnavailable(error: unknown, request: OperationRequest): boolean {
+  // Only the controller can hand these to a member.
+  if (request.action === 'Restore' || request.action === 'Rebuild') return false;
   if (isApiError(error, 'Forbidden', 'NotFound'))
     return findCause(error, declaredElsewhereCause) === undefined;
   if (!isRenameOrMove(request)) return false;

@@ -58,7 +58,6 @@ import { createUpgradeController } from './upgrade.ts';
 import { createDatabaseView, type DatabaseControl } from './views/database-view.ts';
 import { createClusterView } from './views/cluster-view.ts';
 import { createOperationController, type OperationTools } from './operation.ts';
-import { createSpecRequestController } from './spec-requests.ts';
 import { createExpiredInstancesController } from './expired-instances.ts';
 import { createEphemeralInstancesController } from './ephemeral-instances.ts';
 import { createSurvivalController } from './healing/survival.ts';
@@ -155,7 +154,6 @@ export function createControllers(deps: ControllersDeps): Controllers {
     createRenameController(clusterView, clusterApi, tools),
     createClaimController(clusterView, tools),
     createOperationController(informers, { ...deps, events }),
-    createSpecRequestController(informers, { ...deps, events }),
     createMaintenanceController(clusterView, tools),
     createMaintenanceReviewController(clusterView, { ...tools, clusterApi }),
     createUpgradeController(informers.clusters, { ...tools, clusterApi }),

@@ -3,7 +3,6 @@ import type { Instance } from '../api/generated/instance.ts';
 import type { Operation } from '../api/generated/operation.ts';
 import { isAbandoned, isRenameOrMove } from '../api/operation.ts';
 import { findDeadlineMs } from '../api/operation-deadline.ts';
-import { findPendingDiskRequests } from '../api/storage/disk-requests.ts';
 import { describeSnapshotSource } from '../api/storage/snapshot-source.ts';
 import { trackCreatedObject, isCreatedBy, planCopy } from './plan-copy.ts';
 import { planRestoreOrRebuild } from './plan-restore-or-rebuild.ts';
@@ -138,8 +137,8 @@ function planCleanup(facts: AnyFacts): Step | undefined {
     if (status?.outcome?.phase === 'Cancelled' && hasBegun(facts)) return { kind: 'resume' };
     const image = readImage(target);
     const { formerImage = image, phase } = request;
-    // Revert `spec.image` only if this operation set it, and not another client or a pending `spec.rebuild`.
-    const isOwn = image === request.image && findPendingDiskRequests(target).rebuild === undefined;
+    // Revert `spec.image` only if this operation set it, and not another client.
+    const isOwn = image === request.image;
     if (isOwn && formerImage !== image && phase !== 'Done' && !isLate)
       return { kind: 'patch', object: target, patch: { spec: { image: formerImage } } };
     return { kind: 'handOver', object: target, request: undefined };

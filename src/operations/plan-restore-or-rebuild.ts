@@ -3,7 +3,7 @@ import { restoredByAnnotation } from '../api/cluster/backup.ts';
 import { findCondition, isTrue } from '../api/conditions.ts';
 import type { InstanceStatusOperation } from '../api/generated/instance.ts';
 import { classifyProgress } from '../api/instance/instance-progress.ts';
-import { findPendingDiskRequests, readDiskID, type DiskOwner } from '../api/storage/disk-requests.ts';
+import { findPendingTransferRestore, readDiskID } from '../api/storage/disk-requests.ts';
 import { overSizeCondition } from '../api/storage/disk-space.ts';
 import {
   formatSettings,
@@ -38,13 +38,14 @@ export function planRestoreOrRebuild(facts: OperationFacts): Step {
     target,
   } = facts;
   if (status?.applied === true) return planAfterReplacement(facts);
-  if (spec.request !== undefined) return followSpecRequest(facts);
+  // An earlier release has created it for a spec field, which does nothing now.
+  if (spec.request !== undefined)
+    return fail('Removed', `spec.${spec.action.toLowerCase()} no longer has an effect`);
   const request = findDispatchedRequest(facts);
   if (request?.phase === 'Done') return { kind: 'applied' };
   if (spec.diskID !== readDiskID(target)) return fail('DiskChanged', 'another request has replaced the disk');
-  const [due] = hasDisk(target) ? Object.keys(findPendingDiskRequests(target)) : [];
-  if (due !== undefined)
-    return fail('RequestPending', `spec.${due} is pending; wait for it, or remove that field`);
+  if (hasDisk(target) && findPendingTransferRestore(target) !== undefined)
+    return fail('RequestPending', 'a Transfer is giving it a new disk; wait for it');
   if (request !== undefined) return followMember(facts, request);
   if (spec.withVolumes === undefined && includesVolumeSnapshots(facts.snapshot))
     return fail('HasVolumes', 'the snapshot has volumes; set spec.withVolumes of the Operation');
@@ -138,29 +139,4 @@ function followMember(
   if (phase !== undefined && isTrue(target.status, 'Stalled') && progress.kind === 'waiting')
     return planWaitUntilReady(progress);
   return waitForMember(target, progress);
-}
-
-/**
- * Tracks an Operation for `spec.restore` or `spec.rebuild`. The member acts on the spec field itself, as it must below feature
- * level 4. The field stays until the user removes it.
- */
-function followSpecRequest({ operation: { spec }, target }: OperationFacts): Step {
-  const { rebuild, restore } = findPendingDiskRequests(target);
-  const { rebuilt, restored }: NonNullable<DiskOwner['status']> = target.status ?? {};
-  const matches = (text: string | undefined, snapshot: typeof restore): boolean =>
-    spec.action === 'Rebuild'
-      ? text === spec.request
-      : snapshot?.snapshot === spec.snapshot && (snapshot?.request ?? '') === spec.request;
-  if (matches(rebuilt, restored)) return { kind: 'applied' };
-  if (!matches(rebuild, restore))
-    return {
-      kind: 'end',
-      phase: 'Cancelled',
-      reason: 'Cancelled',
-      message: `spec.${spec.action.toLowerCase()} was changed or removed`,
-    };
-  const progress = classifyProgress(target);
-  return progress.kind === 'waiting' && progress.isStalled
-    ? { kind: 'wait', reason: 'Blocked', message: progress.message }
-    : waitForMember(target, progress);
 }

@@ -54,6 +54,11 @@ export function isCreatedBy(
   return metadata.annotations?.[restoredByAnnotation] === restore.metadata.uid;
 }
 
+export function withRestoreMarker<T extends KubernetesObject>({ restore }: RestoreJob, object: T): T {
+  const annotations = { ...object.metadata.annotations, [restoredByAnnotation]: restore.metadata.uid ?? '' };
+  return { ...object, metadata: { ...object.metadata, annotations } };
+}
+
 /** Creates the object exactly once, with the mark by which a failed restore finds it. */
 export async function createWithRestoreMarker<T extends KubernetesObject>(
   job: RestoreJob,
@@ -62,11 +67,7 @@ export async function createWithRestoreMarker<T extends KubernetesObject>(
   { clusterApi, lasting }: Client = job.user,
 ): Promise<T> {
   job.user.signal.throwIfAborted();
-  const annotations = {
-    ...object.metadata.annotations,
-    [restoredByAnnotation]: job.restore.metadata.uid ?? '',
-  };
-  const marked = { ...object, metadata: { ...object.metadata, annotations } };
+  const marked = withRestoreMarker(job, object);
   job.created?.push(marked);
   try {
     // Not cancellable: an interrupted request could take effect after the cleanup.

@@ -138,10 +138,8 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
     assert.equal((await cluster().list(snapshots)).filter(({ spec }) => spec.of.name === 'two').length, 2);
   });
 
-  it('clears the rename from the spec, and renames nothing with a pending restore', async () => {
+  it('clears the rename from the spec', async () => {
     assert.equal((await cluster().get(instances, 'two')).spec.renamedFrom, undefined);
-    await change('two', { profiles: ['late'], restore: { snapshot: 'two.alike' } });
-    await assert.rejects(muster('rename two three'), /a restore of two is pending/);
     await muster('delete two');
   });
 

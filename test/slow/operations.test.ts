@@ -99,33 +99,15 @@ describe('cluster: Operations', function () {
     assert.equal(await hasMark('web'), true);
   });
 
-  it('turns spec.rebuild into an Operation, and erases nothing when the change is reverted', async () => {
-    const apply = (rebuild?: string) =>
-      cluster().apply(buildInstance('web', { placement: { member: `n${host}` }, rebuild }));
-    for (const request of ['one', 'two']) {
-      await apply(request);
-      await eventually(`rebuild ${request}`, 30_000, async () => {
-        const found = (await cluster().list(operations)).find(({ spec }) => spec.request === request);
-        assert.equal(found?.status?.phase, 'Succeeded');
-      });
-    }
-    assert.equal(await hasMark('web'), false);
+  it('rebuilds without changing the spec', async () => {
     await muster('exec web -- touch /mark');
-    await assert.rejects(apply('one'), /spec\.rebuild.*Git revert/);
-    await apply(undefined);
-    await apply('two');
-    await muster('restart web -f');
-    assert.equal(await hasMark('web'), true);
-  });
-
-  it('rebuilds without changing the spec, so that a Git-managed spec.rebuild is not run again', async () => {
     const before = await get('web');
     await muster('rebuild web --force');
     const after = await get('web');
-    assert.deepEqual([after.spec, after.status?.rebuilt], [before.spec, 'two']);
+    assert.deepEqual(after.spec, before.spec);
     assert.notEqual(after.status?.diskID, before.status?.diskID);
     assert.equal(await hasMark('web'), false);
-    assert.equal(await countEvents('web', 'Rebuilt'), 3);
+    assert.equal(await countEvents('web', 'Rebuilt'), 1);
   });
 
   it('fails a rebuild of a protected instance, and leaves nothing pending', async () => {

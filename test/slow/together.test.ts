@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { storageVolumes } from '../../src/api/generated/resources.ts';
+import { replaceDisk } from '../support/replace-disk.ts';
 import { mkdir } from 'node:fs/promises';
 import { readSeed } from '../../scripts/test/seed.ts';
 import { findCondition, isTrue } from '../../src/api/conditions.ts';
@@ -128,7 +130,11 @@ describe('slow: features together', function () {
     assert.equal(await inside('db', 'cat /data/mark'), 'old');
     const kept = (await cluster().list(snapshots)).find(({ spec }) => spec.of.name === 'data');
     await muster('stop db --force');
-    await patch('storagevolume/data', { restore: { snapshot: kept?.metadata.name } });
+    await using api = cluster().openApi(1);
+    await replaceDisk(api, await cluster().get(storageVolumes, 'data'), {
+      action: 'Restore',
+      snapshot: kept?.metadata.name,
+    });
     await kubectl('wait --for=jsonpath={.status.restored.snapshot} storagevolume/data');
     await muster('start db');
     assert.equal(await inside('db', 'cat /data/mark'), 'new');

@@ -172,9 +172,10 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
     await muster('trash purge --all --yes');
   });
 
-  it('warns of a second instance on the volume of the running original', async () => {
+  it('attaches the volume of the original read-only beside it', async () => {
     await muster('rebuild --force db');
-    assert.match(await muster('trash restore --instance db --as twin'), /db runs on volume data too/);
+    await muster('trash restore --instance db --as twin');
+    assert.equal((await untilReady('twin')).spec.devices?.['data']?.disk?.readOnly, true);
     await muster('delete --force --purge twin');
   });
 
@@ -269,17 +270,15 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
     assert.match(await muster('trash list'), /SIZE +IN-USE\n.*tiny.* 10B +\d+s\n.*small/);
   });
 
-  it('promises no undo in a pool that is short of space', async () => {
+  it('erases only on request in a pool that is short of space', async () => {
     await write('live', 'x'.repeat(9_500));
     await sim.until(
       storagePools,
       'local',
       ({ status }) => status?.members?.some(({ shortOfSpace }) => shortOfSpace) === true,
     );
-    assert.match(
-      await muster('delete --force live'),
-      /cannot be undone reliably, because pool local is short of space/,
-    );
+    assert.match(await muster('delete --force live', 1), /pool local is short of space.*--purge/);
+    await muster('delete --force --purge live');
     rmSync(join(poolOn('n1'), capacityFile));
   });
 });

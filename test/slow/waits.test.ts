@@ -159,12 +159,6 @@ describe('cluster: clients that wait for an object to become ready', function ()
       isTrue: ({ status }) => status?.['takenAt'] !== undefined,
     },
     {
-      name: 'an instance that goes back to it',
-      path: web,
-      act: patch(web, { spec: { restore: { snapshot: 'before' } } }),
-      isTrue: (seen) => seen.status?.['restored'] !== undefined && isAsWanted(seen),
-    },
-    {
       name: 'a new volume, and the instance that uses it',
       path: '/namespaces/default/storagevolumes/films',
       act: apply(

@@ -28,9 +28,13 @@ describe('the web page: forms and YAML', function () {
         spec: { resources: { memory: '256MiB' } },
       };
       await started.apply(
-        buildList([small, buildInstance('web', { profiles: ['default', 'small'], description: 'first' })]),
+        buildList([
+          small,
+          buildInstance('web', { profiles: ['default', 'small'], description: 'first' }),
+          buildInstance('brief', { ephemeral: true }),
+        ]),
       );
-      await waitUntilReady(started, ['web']);
+      await waitUntilReady(started, ['web', 'brief']);
     },
   });
   const flow = useBrowser(cluster);
@@ -136,19 +140,24 @@ describe('the web page: forms and YAML', function () {
     await visit.find('region', 'Status reason').waitFor({ state: 'detached' });
   });
 
-  flow('shows the plan of a change that erases data, and asks before it saves', editor, async (visit) => {
-    await visit.click(visit.find('textbox', 'YAML').getByText('spec', { exact: true }));
-    await visit.page.keyboard.press('End');
-    await visit.page.keyboard.insertText('\n  rebuild: now');
-    await visit.see(visit.find('region', 'Plan'), /Erase\s*the root disk is rebuilt from the image/);
-    await visit.press('Save');
-    await visit.see(visit.find('dialog', 'Save web and erase data?'), 'the root disk is rebuilt');
-    assert.equal((await specOfWeb()).rebuild, undefined);
-    await visit.fill(/^Type/, 'web');
-    await visit.press('Erase and save');
-    await visit.see(visit.find('status', 'Messages'), 'Saved');
-    assert.equal((await specOfWeb()).rebuild, 'now');
-  });
+  flow(
+    'shows the plan of a change that erases data, and asks before it saves',
+    'instances/default/brief/yaml',
+    async (visit) => {
+      await visit.click(visit.find('textbox', 'YAML').getByText('spec', { exact: true }));
+      await visit.page.keyboard.press('End');
+      await visit.page.keyboard.insertText('\n  running: false');
+      await visit.see(visit.find('region', 'Plan'), /Erase\s*it is ephemeral/);
+      await visit.press('Save');
+      await visit.see(visit.find('dialog', 'Save brief and erase data?'), 'deletes it with its root disk');
+      assert.notEqual((await cluster().get(instances, 'brief')).spec.running, false);
+      await visit.fill(/^Type/, 'brief');
+      await visit.press('Erase and save');
+      await eventually('its end', 30_000, async () =>
+        assert.doesNotMatch(await cluster().kubectl(['get', 'instances']), /brief/),
+      );
+    },
+  );
 
   flow(
     'lists the instances that a profile change affects, and the history of changes',

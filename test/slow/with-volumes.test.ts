@@ -77,10 +77,6 @@ describe('cli: an instance with its volumes, on simulated hosts', function () {
     assert.deepEqual(await read('db'), ['first', 'second']);
     await muster('restore db whole');
     assert.deepEqual(await read('db'), ['first', 'first']);
-    await assert.rejects(
-      sim.patch(instances, 'db', { spec: { restore: { snapshot: 'db.whole' } } }),
-      /has volumes/,
-    );
   });
 
   it('does not restore a volume that has been detached', async () => {

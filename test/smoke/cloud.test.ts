@@ -84,7 +84,7 @@ describe('smoke: a cloud with Ceph and OVN, from the packages on three bare Debi
   });
 
   it('shares a CephFS volume between containers on two members', async () => {
-    await run(`muster volume create remote-fs shared
+    await run(`muster volume create remote-fs shared security.shared=true
       for name in web db; do muster volume attach remote-fs shared $name /srv; done`);
     for (const name of ['web', 'db'])
       await eventually('the mount', 120_000, () => inside(name, 'grep /srv /proc/mounts'));

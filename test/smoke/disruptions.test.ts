@@ -8,7 +8,7 @@ describe('smoke: two disruptions of one instance', function () {
 
   it('runs the disruptions sequentially, or refuses the second and names the one in progress', () =>
     runPairs(cluster(), [
-      ['move', 'Copying', 'rebuild by spec'],
+      ['move', 'Copying', 'rebuild'],
       ['move', 'Stopping', 'overwrite'],
       ['restore', 'started', 'move'],
       ['rename', 'promised', 'rebuild'],

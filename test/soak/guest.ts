@@ -5,7 +5,13 @@ import { isApiError } from '../../src/api/api-error.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import type { InstanceSpec, InstanceStatus } from '../../src/api/generated/instance.ts';
 import { isMemberOffline } from '../../src/api/healing/is-member-offline.ts';
-import { instances, members, snapshots, storageVolumes } from '../../src/api/generated/resources.ts';
+import {
+  instances,
+  members,
+  operations,
+  snapshots,
+  storageVolumes,
+} from '../../src/api/generated/resources.ts';
 import type { KubernetesObject } from '../../src/api/meta.ts';
 import { defaultNamespace as namespace } from '../../src/api/names.ts';
 import type { Resource } from '../../src/api/resource.ts';
@@ -128,7 +134,7 @@ export class Guest {
 
   async takeSnapshot(): Promise<void> {
     const name = `${this.name}.s${this.#nextSerial()}`;
-    await this.#create(snapshots, name, { of: { kind: 'Instance', name: this.name } });
+    await this.#create(snapshots, name, { of: { kind: 'Instance', name: this.name }, withVolumes: false });
     await this.#stage.insist(`snapshot ${name}`, async (api, signal) => {
       const status = (await api.get(snapshots, { name, namespace }, signal))?.status;
       assert.equal(findCondition(status, 'Ready')?.status, 'True', JSON.stringify(status));
@@ -138,7 +144,17 @@ export class Guest {
 
   async restoreAndDeleteSnapshot(): Promise<void> {
     const { name, diary } = this.#snapshots.pop() ?? assert.fail('there is no snapshot');
-    await this.change({ restore: { snapshot: name } }, ({ restored }) => restored?.snapshot === name);
+    let diskID = '';
+    await this.change({}, (status) => (diskID = status.diskID ?? '') !== '');
+    const of = { kind: 'Instance', name: this.name };
+    await this.#create(operations, name, {
+      action: 'Restore',
+      of,
+      snapshot: name,
+      diskID,
+      withVolumes: false,
+    });
+    await this.change({}, ({ restored }) => restored?.snapshot === name);
     this.#diaries.set('/root', diary);
     await this.#delete(snapshots, name);
   }

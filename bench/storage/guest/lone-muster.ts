@@ -1,4 +1,5 @@
 import { isTrue } from '../../../src/api/conditions.ts';
+import { replaceDisk } from '../../../test/support/replace-disk.ts';
 import { images, instances, storagePools, storageVolumes } from '../../../src/api/generated/resources.ts';
 import type { StoragePool } from '../../../src/api/generated/storage-pool.ts';
 import type { StorageVolume } from '../../../src/api/generated/storage-volume.ts';
@@ -97,13 +98,10 @@ function askForVolumes(api: ClusterApi, system: MusterSystem): Disks {
       make(name, { pool, member: member.name, from: { kind: 'Snapshot', name: from } }),
     snapshot: (name) => system.snapshot(name, 'StorageVolume'),
     async restore(name) {
-      await api.mergePatch(
-        storageVolumes,
-        { name, namespace },
-        { spec: { restore: { snapshot: name } } },
-        {},
-        inTime(),
-      );
+      await replaceDisk(api, await api.get(storageVolumes, { name, namespace }, inTime()), {
+        action: 'Restore',
+        snapshot: name,
+      });
       await until(api, storageVolumes, name, (found) => found?.status?.restored !== undefined);
     },
     delete: (name) => remove(api, storageVolumes, { name, namespace }),

@@ -51,10 +51,6 @@ export function readSnapshotGroup({ metadata, spec, status }: Snapshot): string[
   return spec.group ?? (parts && [metadata.name, ...parts.map(({ snapshot }) => snapshot)]);
 }
 
-export function explainSpecRestoreRefusal(snapshot: string): string {
-  return `snapshot ${snapshot} has volumes, which spec.restore cannot bring back; use "muster restore" or an Operation`;
-}
-
 /** The name of a volume that is copied or imported together with an instance. */
 export function nameVolumeCopy(instance: string, volume: string): string {
   return `${instance}-${volume}`;

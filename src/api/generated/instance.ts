@@ -66,7 +66,7 @@ export interface InstanceSpec {
    */
   moveToPool?: string | undefined;
   /**
-   * Any string, such as the time. Each change stops the instance, recreates its root disk from the image, and starts it again if it should run. The root disk's data is lost; snapshots and volumes are kept. Removing the field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc rebuild.
+   * Removed. A stored value has no effect, and a new one is refused. Use an Operation with the action Rebuild.
    */
   rebuild?: string | undefined;
   /**
@@ -397,7 +397,7 @@ export interface InstanceApplicationExtraHost {
   address: string;
 }
 /**
- * Restores a Snapshot of this instance, once for each change of this field: the instance is stopped, its root disk is replaced by the snapshot, and it is started again if it should run. Later changes to the disk are lost. Keeping or removing the field has no effect, and a former value is refused. Prefer an Operation. LXD: lxc restore.
+ * Internal. The Snapshot through which a Transfer delivers the root disk. Any other value has no effect, and is refused if it is new. Use an Operation with the action Restore.
  */
 export interface InstanceRestore {
   /**
@@ -1391,7 +1391,7 @@ export interface InstanceStatus {
   requestedBy?: string | undefined;
   renamedTo?: InstanceStatusRenamedTo | undefined;
   /**
-   * The value of spec.rebuild, or else the diskID of an Operation, at the last rebuild.
+   * Internal. Identifies the last rebuild.
    */
   rebuilt?: string | undefined;
   /**
@@ -1478,7 +1478,7 @@ export interface InstanceStatus {
   claim?: InstanceStatusClaim | undefined;
   operation?: InstanceStatusOperation | undefined;
   /**
-   * Internal. Hashes of the last 100 former values of spec.restore and spec.rebuild, which the API server does not accept again.
+   * Internal. No longer written.
    */
   pastRequests?: string[] | undefined;
   restored?: InstanceStatusRestored | undefined;
@@ -2164,7 +2164,7 @@ export interface InstanceStatusOperation {
   phase?: ('Waiting' | 'Blocked' | 'Started' | 'Done') | undefined;
 }
 /**
- * The value of spec.restore at the last restore, or when the root disk was created. While the two differ, a restore is in progress. Without spec.restore, it shows the last restore by an Operation.
+ * The last restore, by an Operation or a Transfer.
  */
 export interface InstanceStatusRestored {
   /**

@@ -36,6 +36,10 @@ export interface OperationSpec {
    */
   withVolumes?: boolean | undefined;
   /**
+   * For Restore and Rebuild: erases the replaced disk instead of keeping it in the trash, which a pool that is short of space requires. A restore with volumes still uses the trash as far as space allows. Default false.
+   */
+  purge?: boolean | undefined;
+  /**
    * For Restore of an instance: also brings back the settings that the snapshot holds, before the disk. The placement, the image and the root disk's device stay as they are. Default false.
    */
   withSettings?: boolean | undefined;
@@ -86,7 +90,7 @@ export interface OperationSpec {
    */
   ttlSecondsAfterFinished?: number | undefined;
   /**
-   * Internal. The value of spec.rebuild or spec.restore.request that this operation reports on. It has no timeout, and is cancelled by removing that field.
+   * Internal. No longer written. A stored operation with it fails, and changes nothing.
    */
   request?: string | undefined;
 }

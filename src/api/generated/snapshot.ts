@@ -3,7 +3,7 @@ import type { Condition, ObjectMeta } from '../meta.ts';
 import type { OperationOf } from './operation.ts';
 
 /**
- * A point-in-time copy of an instance's root disk or of a StorageVolume. It is taken when the object is created, even while instances are writing, and is deleted with the object or with its instance or volume. To restore it, name it in spec.restore of the instance or volume; to create a new one from it, name it in spec.from.
+ * A point-in-time copy of an instance's root disk or of a StorageVolume. It is taken when the object is created, even while instances are writing, and is deleted with the object or with its instance or volume. To restore it, name it in an Operation; to create a new one from it, name it in spec.from.
  */
 export interface Snapshot {
   apiVersion: string;

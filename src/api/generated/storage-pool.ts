@@ -84,7 +84,7 @@ export interface StoragePoolSpec {
  */
 export interface StoragePoolDir {
   /**
-   * Accepts the size of a disk without enforcing it if the file system has no project quotas, as LXD does. Pools that are created through LXD's API have it. Default false: such a disk is not created.
+   * Accepts the size of a disk without enforcing it if the file system has no project quotas, as LXD does. Pools that are created through LXD's API have it. A namespace with a storage quota cannot use such a pool. Default false: such a disk is not created.
    */
   optionalQuotas?: boolean | undefined;
   /**
@@ -93,11 +93,11 @@ export interface StoragePoolDir {
   requiresSource?: boolean | undefined;
 }
 /**
- * For the driver btrfs. Cannot be changed.
+ * For the driver btrfs.
  */
 export interface StoragePoolBtrfs {
   /**
-   * Allocates the whole loop file up front, so that the pool keeps working when the underlying disk fills up, provided that its file system overwrites in place, as ext4 and XFS do. Default: space is allocated as it is written.
+   * Allocates the whole loop file up front, so that the pool keeps working when the underlying disk fills up, provided that its file system overwrites in place, as ext4 and XFS do. A change applies at the next mount. With false, the file is sparse, and a full disk makes the pool read-only. Default true.
    */
   preallocate?: boolean | undefined;
 }
@@ -288,7 +288,7 @@ export interface StoragePoolStatusMember {
    */
   totalBytes?: number | undefined;
   /**
-   * Less than a tenth is available, so the member drops items from the trash.
+   * Less than a tenth is available, so an erasure needs a purge, and running instances may displace trash items.
    */
   shortOfSpace?: boolean | undefined;
   /**

@@ -146,7 +146,7 @@ export interface StorageVolumeStatus {
   diskID?: string | undefined;
   operation?: StorageVolumeStatusOperation | undefined;
   /**
-   * Internal. Hashes of the last 100 former values of spec.restore, which the API server does not accept again.
+   * Internal. No longer written.
    */
   pastRequests?: string[] | undefined;
   restored?: StorageVolumeStatusRestored | undefined;

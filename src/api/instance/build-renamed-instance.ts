@@ -3,7 +3,7 @@ import { restoredByAnnotation } from '../cluster/backup.ts';
 import { gitRepositoryLabel } from '../cluster/git.ts';
 import type { Instance } from '../generated/instance.ts';
 import { formatSourceBinding, sourceAnnotation } from '../source-binding.ts';
-import { findPendingDiskRequests } from '../storage/disk-requests.ts';
+import { findPendingTransferRestore } from '../storage/disk-requests.ts';
 import { findDisruptionClaim, findBackupRestoreClaim } from './claim.ts';
 import { withoutOneShotRequests } from './without-one-shot-requests.ts';
 
@@ -44,6 +44,6 @@ export function findRenameLoss(former: Instance): string | undefined {
     findBackupRestoreClaim(former) ??
     (former.spec.hold === undefined ? undefined : findDisruptionClaim(former));
   if (claim !== undefined) return `${name} is claimed by ${claim.holder}`;
-  const [due] = former.status?.imageDigest === undefined ? [] : Object.keys(findPendingDiskRequests(former));
-  return due && `a ${due} of ${name} is pending and would be lost; wait for it, or remove spec.${due}`;
+  const due = former.status?.imageDigest === undefined ? undefined : findPendingTransferRestore(former);
+  return due && `a Transfer is giving ${name} its disk; wait for it`;
 }

@@ -5,7 +5,7 @@ import type { Instance, InstanceStatusClaim } from '../generated/instance.ts';
 import { isAwaitsDefinitionMessage } from '../legacy-messages.ts';
 import { mustStayStopped } from '../placement/evacuation.ts';
 import { isHandedOver, type Move } from '../placement/move.ts';
-import { findPendingDiskRequests } from '../storage/disk-requests.ts';
+import { findPendingTransferRestore } from '../storage/disk-requests.ts';
 import { adoptionHold } from './adoption.ts';
 import { incomingRsyncHold } from './incoming.ts';
 
@@ -141,13 +141,10 @@ function findDiskWork(instance: Claimable): DisruptionClaim | undefined {
   const { message = '', observedGeneration, reason } = findCondition(status, 'Prepared') ?? {};
   const isWorking =
     reason === 'Preparing' && status.awaitsDefinition !== true && !isAwaitsDefinitionMessage({ message });
-  const { rebuild, restore } = findPendingDiskRequests(instance);
-  if ((rebuild ?? restore) === undefined)
+  if (findPendingTransferRestore(instance) === undefined)
     return isWorking && status.member !== undefined
       ? { action: 'ReplaceDisk', holder: `member ${status.member}, which is replacing its root disk` }
       : undefined;
   if (!isWorking && reason !== claimedReason && observedGeneration === metadata.generation) return undefined;
-  return rebuild === undefined
-    ? { action: 'Restore', holder: 'the restore in its spec.restore' }
-    : { action: 'Rebuild', holder: 'the rebuild in its spec.rebuild' };
+  return { action: 'Restore', holder: 'the restore in its spec.restore' };
 }

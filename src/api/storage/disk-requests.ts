@@ -1,4 +1,4 @@
-// A disk's contents are replaced when spec.restore, spec.rebuild, or an Operation in status.operation requests it.
+// A disk's contents are replaced when an Operation in status.operation requests it, or a Transfer in spec.restore.
 import { formatTimestamp } from '../formats/timestamp.ts';
 import type { ObjectMeta } from '../meta.ts';
 import type { InstanceSpec, InstanceStatus, InstanceStatusOperation } from '../generated/instance.ts';
@@ -9,7 +9,7 @@ type DiskStatus = Applied & Pick<InstanceStatus, 'diskID' | 'diskSince' | 'image
 
 /** The parts of an instance or volume that concern its disk. */
 export interface DiskOwner {
-  readonly spec: Requests & Pick<InstanceSpec, 'image'>;
+  readonly spec: Pick<InstanceSpec, 'image' | 'restore'>;
   readonly status?: DiskStatus | undefined;
 }
 
@@ -27,12 +27,15 @@ export function nextDiskID(id: string): string {
   return id.replace(/\d+$/, (count) => `${Number(count) + 1}`);
 }
 
-/** The requests in the spec that have not been carried out, in the order in which they will be. */
-export function findPendingDiskRequests({ spec: { rebuild, restore }, status }: DiskOwner): Requests {
-  return {
-    ...(rebuild === undefined || rebuild === status?.rebuilt ? {} : { rebuild }),
-    ...(restore === undefined || isSameRestore(restore, status?.restored) ? {} : { restore }),
-  };
+/** Any other value is a user's, from a release in which the field was public. It does nothing. */
+function readTransferRestore({ spec: { restore } }: DiskOwner): Requests['restore'] {
+  return /\.(transfer|adoption)-/.test(restore?.snapshot ?? '') ? restore : undefined;
+}
+
+/** Returns the disk that a Transfer or an adoption has delivered, until it has taken the place of the present one. */
+export function findPendingTransferRestore(owner: DiskOwner): Requests['restore'] {
+  const restore = readTransferRestore(owner);
+  return isSameRestore(restore, owner.status?.restored) ? undefined : restore;
 }
 
 export function isSameRestore(a: Requests['restore'], b: Requests['restore']): boolean {
@@ -40,14 +43,14 @@ export function isSameRestore(a: Requests['restore'], b: Requests['restore']): b
 }
 
 /**
- * Returns the Operation that may replace the disk now. Requests in the spec go first, and replace the disk that the
+ * Returns the Operation that may replace the disk now. A Transfer goes first, and replaces the disk that the
  * Operation names, so that it no longer applies.
  */
 export function findDiskReplacingOperation(owner: DiskOwner): InstanceStatusOperation | undefined {
   const { operation, diskID = operation?.diskID } = owner.status ?? {};
   if (operation?.diskID === undefined || operation.diskID !== diskID) return undefined;
   const hasImage = operation.image === undefined || operation.image === owner.spec.image;
-  return hasImage && Object.keys(findPendingDiskRequests(owner)).length === 0 ? operation : undefined;
+  return hasImage && findPendingTransferRestore(owner) === undefined ? operation : undefined;
 }
 
 /**
@@ -57,8 +60,8 @@ export function findDiskReplacingOperation(owner: DiskOwner): InstanceStatusOper
 export function readDiskRequests(owner: DiskOwner): Requests {
   const { action, diskID, snapshot = '' } = findDiskReplacingOperation(owner) ?? {};
   return {
-    rebuild: action === 'Rebuild' ? diskID : owner.spec.rebuild,
-    restore: action === 'Restore' ? { snapshot, request: diskID } : owner.spec.restore,
+    rebuild: action === 'Rebuild' ? diskID : undefined,
+    restore: action === 'Restore' ? { snapshot, request: diskID } : readTransferRestore(owner),
   };
 }
 

@@ -21,6 +21,11 @@ export function isTrashItemEvictable(item: TrashItem): boolean {
   );
 }
 
+/** Whether a set has replaced or removed the disk, which it had declared as disposable. Only those give way to a new disk. */
+export function isDisposableItem({ spec }: TrashItem): boolean {
+  return spec.reason === 'ReplicaDeleted' && spec.erasedBy?.startsWith('system:controller:') === true;
+}
+
 /** Returns the droppable items that share their space with a new disk on this member. */
 export function listEvictableTrashItems(
   items: readonly TrashItem[],

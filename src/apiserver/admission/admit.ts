@@ -44,6 +44,7 @@ import { admitOperation } from './operation.ts';
 import { admitOwnership } from './ownership.ts';
 import { admitPlacementProgram } from './placement-program.ts';
 import { admitRbacWrite } from './policy.ts';
+import { admitEnforcedSize } from './enforced-size.ts';
 import { admitPoolSize } from './pool-size.ts';
 import { admitExpiry } from './expiry.ts';
 import { admitSkipTrash } from './skip-trash.ts';
@@ -53,6 +54,7 @@ import { admitProfileLimits } from './profile-limits.ts';
 import { admitProtection } from './protection.ts';
 import { admitQuota } from './quota.ts';
 import { admitReferences } from './references.ts';
+import { admitRemovedRequests } from './removed-requests.ts';
 import { admitRename } from './rename.ts';
 import { admitFailoverTarget, admitReplica, admitReplicaMode, admitReplicatedSnapshot } from './replica.ts';
 import { admitStatusAndFinalizers } from './reports.ts';
@@ -61,18 +63,13 @@ import { admitRestorePoint } from './restore-point.ts';
 import { admitRestriction } from './restriction.ts';
 import { admitEphemeral, admitSettingSyntax } from './settings.ts';
 import { admitSharing } from './sharing.ts';
-import {
-  admitSnapshotRename,
-  admitSnapshotSettings,
-  admitSpecRestore,
-  admitCapturedVolumes,
-} from './snapshot.ts';
-import { admitRepeatedRequest, admitStaleRequest } from './stale-request.ts';
+import { admitSnapshotRename, admitSnapshotSettings, admitCapturedVolumes } from './snapshot.ts';
 import { admitStandbyReport } from './standby-report.ts';
 import { admitStateChange } from './state-change.ts';
 import { admitTemplateVersion } from './template-version.ts';
 import { admitTemporarySnapshot } from './temporary-snapshot.ts';
 import { admitTrashItem } from './trash-item.ts';
+import { admitDiskReplacement } from './trash-promise.ts';
 import { markUnacceptedSettings } from './unaccepted.ts';
 import { admitFinishUpgrade } from './upgrade-hold.ts';
 import { admitVolumeMove } from './volume-move.ts';
@@ -117,10 +114,10 @@ const rules: readonly AdmissionRule[] = [
   admitVolumeMove,
   admitSourceBinding,
   admitRename,
-  admitStaleRequest,
-  admitRepeatedRequest,
+  admitRemovedRequests,
   admitDisruptionClaim,
   admitOperation,
+  admitDiskReplacement,
   admitCrd,
   admitRbacWrite,
   admitPolicyParams,
@@ -138,7 +135,6 @@ const rules: readonly AdmissionRule[] = [
   admitTemporarySnapshot,
   admitSnapshotSettings,
   admitSnapshotVolumes,
-  admitSpecRestore,
   admitCapturedVolumes,
   admitNotifier,
   admitSystemEvent,
@@ -152,6 +148,7 @@ const rules: readonly AdmissionRule[] = [
   admitWitnessRole,
   admitWorkloadOnWitness,
   admitPoolSize,
+  admitEnforcedSize,
   admitTemplateVersion,
   admitInstanceSet,
   admitBootAfter,

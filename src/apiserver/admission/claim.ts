@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { operations, transfers, storageVolumes } from '../../api/generated/resources.ts';
-import { adoptionHold } from '../../api/instance/adoption.ts';
 import {
   findDisruptionClaim,
   findBackupRestoreClaim,
@@ -13,7 +12,7 @@ import {
 import { findOwningSet } from '../../api/instance/instance-set.ts';
 import { controllersGroup } from '../../api/names.ts';
 import { findDeadlineMs } from '../../api/operation-deadline.ts';
-import { findPendingDiskRequests } from '../../api/storage/disk-requests.ts';
+import { findPendingTransferRestore } from '../../api/storage/disk-requests.ts';
 import { longestDiskWorkMs } from '../../api/storage/disk-work.ts';
 import { instancePrefix } from '../quota/prefixes.ts';
 import { conflict } from '../registry/refusals.ts';
@@ -48,18 +47,16 @@ export const admitDisruptionClaim: AdmissionRule = (
   return { object: { ...object, status } };
 };
 
-/** A hold takes effect at once. A restore or rebuild would be lost with the instance, or erase what the holder writes. */
+/** A hold takes effect at once. A Transfer's restore would be lost with the instance, or erase what the holder writes. */
 function findRefusedField(before: Instance, after: Instance, held: DisruptionClaim): string | undefined {
   const { hold } = before.spec;
   if (hold === undefined && after.spec.hold !== undefined) return 'hold';
   if (!claimRemovesInstance(held) && findBackupRestoreClaim(before) === undefined) return undefined;
-  if (hold === adoptionHold || (hold !== undefined && after.spec.hold === undefined)) return undefined;
-  const { rebuild, restore } = findPendingDiskRequests(after);
-  if (rebuild !== undefined && rebuild !== before.spec.rebuild) return 'rebuild';
-  // Allow the restores of the Transfer that holds the copy, which delivers each new disk through `spec.restore`.
-  const isOfHolder = hold !== undefined && restore?.snapshot.includes('.transfer-') === true;
-  const isNew = restore !== undefined && !isDeepStrictEqual(restore, before.spec.restore);
-  return isNew && !isOfHolder ? 'restore' : undefined;
+  const restore = findPendingTransferRestore(after);
+  // The Transfer that holds the copy delivers its disks.
+  return hold === undefined && restore !== undefined && !isDeepStrictEqual(restore, before.spec.restore)
+    ? 'restore'
+    : undefined;
 }
 
 /** Finds a placement that would strand a replaced replica's volumes: it has no member yet, so no move takes them along. */

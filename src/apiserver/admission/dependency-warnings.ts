@@ -19,6 +19,7 @@ import {
 } from '../../api/references/find-references.ts';
 import { asText, type JsonObject } from '../../base/json-object.ts';
 import { quoteText } from '../../base/sanitize-line.ts';
+import { isForceRemoved } from '../../api/healing/is-given-up.ts';
 import type { StoreReader } from '../../consensus/store/store.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { prefixOf, storageKey } from '../registry/storage-key.ts';
@@ -107,8 +108,8 @@ function warnOfTrash(store: StoreReader, { object }: PendingWrite): readonly str
   const { length } = viewStore(store)
     .list(trashItems)
     .filter(({ spec }) => (kind === members.kind ? spec.member : spec.pool) === name);
-  const fate =
-    kind === members.kind ? 'which cannot be restored afterwards' : 'and stays until that is empty';
+  const isForced = kind === members.kind && isForceRemoved(metadataOf(object));
+  const fate = isForced ? 'which cannot be restored afterwards' : 'and stays until that is empty';
   return length === 0
     ? []
     : [`${kind} ${name} has ${length} disk${length === 1 ? '' : 's'} in the trash, ${fate}`];

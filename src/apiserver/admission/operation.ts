@@ -6,14 +6,13 @@ import type { Operation, OperationSpec } from '../../api/generated/operation.ts'
 import { images, operations, snapshots, storagePools } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { musterGroup } from '../../api/meta.ts';
-import { controllersGroup, operationFinalizer } from '../../api/names.ts';
+import { operationFinalizer } from '../../api/names.ts';
 import { usesBackupRestore, targetNameOf } from '../../api/operation.ts';
 import { readDiskID } from '../../api/storage/disk-requests.ts';
 import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import { describeSnapshotSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { valueAt } from '../../base/json-object.ts';
 import { requirePermission } from '../authz/authorizer.ts';
-import { controllerUser } from '../builtin-controllers/controller-context.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
@@ -27,8 +26,8 @@ const actionFields: Readonly<Record<OperationSpec['action'], { required?: string
   {
     Restart: { optional: ['force'] },
     ForceStop: {},
-    Restore: { required: ['snapshot', 'diskID'], optional: ['request', 'withSettings', 'withVolumes'] },
-    Rebuild: { required: ['diskID'], optional: ['image', 'request'] },
+    Restore: { required: ['snapshot', 'diskID'], optional: ['purge', 'withSettings', 'withVolumes'] },
+    Rebuild: { required: ['diskID'], optional: ['image', 'purge'] },
     Copy: { required: ['to'], optional: ['snapshot', 'to.patch', 'withVolumes'] },
     Publish: { required: ['to'], optional: ['snapshot', 'to.replace', 'to.compression'] },
     RestoreBackup: { required: ['restorePoint'], optional: ['to', 'overwrite', 'diskID', 'keepVolumes'] },
@@ -36,7 +35,10 @@ const actionFields: Readonly<Record<OperationSpec['action'], { required?: string
     Move: { required: ['pool'] },
     RestoreTrash: { required: ['trashItem'], optional: ['to', 'overwrite', 'diskID'] },
   };
-const allFields = new Set(Object.values(actionFields).flatMap((fields) => Object.values(fields).flat()));
+const allFields = new Set([
+  'request',
+  ...Object.values(actionFields).flatMap((fields) => Object.values(fields).flat()),
+]);
 
 /** Creating, changing or deleting an Operation requires permission to do the same to its instance or volume directly. */
 export const admitOperation: AdmissionRule = (request, deps) => {
@@ -53,23 +55,18 @@ export const admitOperation: AdmissionRule = (request, deps) => {
   const after = request.object as Operation | undefined; // validated before admission
   const spec = (before ?? after)?.spec;
   if (spec !== undefined) checkRights(request, deps, spec);
-  // Refuse to delete an Operation whose request is still in the instance's spec, because deleting it would not cancel that.
-  const isDue = before?.spec.request !== undefined && before.status?.outcome === undefined;
-  if (after === undefined && isDue && user.name !== controllerUser.name)
-    throw forbiddenWrite(request.kind, place.name, explainCancel(before.spec));
   if (after === undefined) return undefined;
   const view = viewStore(deps.store);
   const target = view.get<Instance | StorageVolume>(snapshotSources[after.spec.of.kind], {
     ...place,
     name: targetNameOf(after.spec),
   });
-  const isController = user.groups.includes(controllersGroup);
   // A client that replaces the Operation may not know of this default.
   const updated = { ...(before?.spec.withVolumes === true && { withVolumes: true }), ...after.spec };
   const causes =
     before === undefined
       ? [
-          ...checkFields(after.spec, isController),
+          ...checkFields(after.spec),
           ...checkTarget(after, target, view),
           ...checkPools(after.spec, target, view),
           ...checkRestoredSettings(after, target, view),
@@ -172,15 +169,16 @@ function checkRights(
     requirePermission(authorizer, user, { ...target, verb: 'patch' });
 }
 
-function checkFields(spec: OperationSpec, isController: boolean): readonly StatusCause[] {
+function checkFields(spec: OperationSpec): readonly StatusCause[] {
   const { action, of } = spec;
   const { required = [], optional = [] } = actionFields[action];
   const causes = [...allFields].flatMap((field) => {
     const isSet = valueAt(spec, field.split('.')) !== undefined;
     if (required.includes(field))
       return isSet ? [] : [fieldCause.required(`spec.${field}`, `${action} needs it`)];
-    const isAllowed = optional.includes(field) && (field !== 'request' || isController);
-    return isSet && !isAllowed ? [fieldCause.forbidden(`spec.${field}`, `${action} does not use it`)] : [];
+    return isSet && !optional.includes(field)
+      ? [fieldCause.forbidden(`spec.${field}`, `${action} does not use it`)]
+      : [];
   });
   if (of.kind === 'StorageVolume' && !['Restore', 'Copy'].includes(action) && !usesBackupRestore(spec))
     causes.push(
@@ -243,11 +241,5 @@ function checkUpdate(before: OperationSpec, after: OperationSpec): readonly Stat
     ];
   if (before.cancel === true && after.cancel !== true)
     return [fieldCause.forbidden('spec.cancel', 'a cancellation cannot be undone')];
-  if (after.cancel === true && after.request !== undefined)
-    return [fieldCause.forbidden('spec.cancel', explainCancel(after))];
   return [];
-}
-
-function explainCancel({ action, of }: OperationSpec): string {
-  return `remove spec.${action.toLowerCase()} from ${describeSnapshotSource(of)} instead`;
 }

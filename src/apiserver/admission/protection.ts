@@ -23,7 +23,10 @@ export const admitProtection: AdmissionRule = (request, { store }) => {
 };
 
 /** Returns the instances that deleting the object would delete. */
-function listDoomed({ kind, place, stored }: AdmissionRequest, store: StoreReader): readonly Instance[] {
+export function listDoomed(
+  { kind, place, stored }: Pick<AdmissionRequest, 'kind' | 'place' | 'stored'>,
+  store: StoreReader,
+): readonly Instance[] {
   const listIn = (namespace = ''): readonly Instance[] => viewStore(store).list(instances, namespace);
   switch (kind.prefix) {
     case instancePrefix:

@@ -1,14 +1,12 @@
-import { trashItems } from '../../api/generated/resources.ts';
-import { musterGroup } from '../../api/meta.ts';
 import { skipTrashAnnotation } from '../../api/storage/trash.ts';
-import { requirePermission } from '../authz/authorizer.ts';
 import { metadataOf } from '../registry/metadata-of.ts';
 import { namespacePrefix } from '../registry/storage-key.ts';
 import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRule } from './admission-rule.ts';
+import { requirePurgePermission } from './trash-promise.ts';
 
 /** Opting out of the trash purges every later deletion, so it takes the permission to purge. */
-export const admitSkipTrash: AdmissionRule = ({ kind, object, place, stored, user }, { authorizer }) => {
+export const admitSkipTrash: AdmissionRule = ({ kind, object, place, stored, user }, deps) => {
   if (kind.prefix !== namespacePrefix || object === undefined) return undefined;
   const [before, after] = [stored, object].map(
     (one) => one && metadataOf(one).annotations?.[skipTrashAnnotation],
@@ -18,7 +16,6 @@ export const admitSkipTrash: AdmissionRule = ({ kind, object, place, stored, use
     throw invalidObject(kind.served, place.name, [
       fieldCause.notSupported(`metadata.annotations[${skipTrashAnnotation}]`, after, ['true', 'false']),
     ]);
-  const purging = { verb: 'delete', group: musterGroup, resource: trashItems.plural, namespace: place.name };
-  requirePermission(authorizer, user, purging);
+  requirePurgePermission(deps, user, place.name);
   return undefined;
 };

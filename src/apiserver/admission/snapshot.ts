@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { explainSpecRestoreRefusal, includesVolumeSnapshots } from '../../api/capture/with-volumes.ts';
 import { copyLabelsAndAnnotations } from '../../api/copy-labels-and-annotations.ts';
 import { backupLabel } from '../../api/cluster/backup.ts';
 import { isTrue } from '../../api/conditions.ts';
@@ -16,7 +15,7 @@ import type { StorageVolume } from '../../api/generated/storage-volume.ts';
 import { transferLabel } from '../../api/link/replica.ts';
 import { musterGroup } from '../../api/meta.ts';
 import { snapshotFinalizer, volumeSnapshotsFinalizer } from '../../api/names.ts';
-import { findPendingDiskRequests } from '../../api/storage/disk-requests.ts';
+import { findPendingTransferRestore } from '../../api/storage/disk-requests.ts';
 import { standbyLabel } from '../../api/storage/snapshot-names.ts';
 import { formatSettings } from '../../api/storage/snapshot-settings.ts';
 import { describeSnapshotSource, snapshotSources } from '../../api/storage/snapshot-source.ts';
@@ -195,7 +194,7 @@ function findObstacle(snapshot: Snapshot, store: StoreReader): string | undefine
         ({ spec, status }) =>
           isDeepStrictEqual(spec.of, of) && !['Completed', 'Failed'].includes(status?.phase ?? ''),
       ) ||
-    findPendingDiskRequests(source).restore?.snapshot === name ||
+    findPendingTransferRestore(source)?.snapshot === name ||
     view
       .list(instances, namespace)
       .some(({ spec, status }) => spec.from?.name === name && status?.imageDigest === undefined) ||
@@ -204,16 +203,3 @@ function findObstacle(snapshot: Snapshot, store: StoreReader): string | undefine
       .some(({ spec, status }) => spec.from?.name === name && status?.path === undefined);
   return isNeeded ? 'a restore, a copy or a transfer needs it; try again later' : undefined;
 }
-
-/** A member carries out `spec.restore` for one disk, which would leave the volumes newer than the root disk. */
-export const admitSpecRestore: AdmissionRule = ({ kind, object, place, stored }, { store }) => {
-  if (kind.prefix !== prefixOf(instances) || stored === undefined) return undefined;
-  const path = ['spec', 'restore'];
-  const name = valueAt(object, [...path, 'snapshot']);
-  if (typeof name !== 'string' || isDeepStrictEqual(valueAt(object, path), valueAt(stored, path)))
-    return undefined;
-  if (!includesVolumeSnapshots(viewStore(store).get(snapshots, { ...place, name }))) return undefined;
-  throw invalidObject(kind.served, place.name, [
-    fieldCause.forbidden('spec.restore', explainSpecRestoreRefusal(name)),
-  ]);
-};

@@ -15,14 +15,7 @@ import type { StoreView } from './store-view.ts';
 const path = 'spec.updateStrategy';
 const maxReplicas = 1_000;
 /** Each of these fields erases or replaces a disk, or cannot be undone by a rollback. */
-const diskRequests = [
-  'ephemeral',
-  'hold',
-  'moveToPool',
-  'rebuild',
-  'rebuildOnImageUpdate',
-  'restore',
-] as const;
+const diskRequests = ['ephemeral', 'hold', 'moveToPool', 'rebuildOnImageUpdate'] as const;
 
 /** Refuses settings with which a rollout could not progress, or which would have no effect. */
 export function checkStrategy(spec: InstanceSetSpec): readonly StatusCause[] {

@@ -1,6 +1,6 @@
 import { isApiError } from '../../api/api-error.ts';
 import { isWaitingForHost } from '../../api/cluster/member-state.ts';
-import { listImagesOnlyOn, listVolumesOnlyOn } from '../../api/cluster/only-on-member.ts';
+import { listImagesOnlyOn, listTrashOnlyOn, listVolumesOnlyOn } from '../../api/cluster/only-on-member.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import {
   cephDisks,
@@ -9,6 +9,7 @@ import {
   members,
   storagePools,
   storageVolumes,
+  trashItems,
 } from '../../api/generated/resources.ts';
 import { healableCondition } from '../../api/healing/run-lease.ts';
 import { forceRemovalAnnotation } from '../../api/names.ts';
@@ -96,12 +97,18 @@ export async function findDataLostByRemoval(connection: ClusterConnection, name:
   const stored = await clusterApi.list(images, {}, signal);
   const volumes = await clusterApi.list(storageVolumes, {}, signal);
   const pools = await clusterApi.list(storagePools, {}, signal);
+  const trash = await clusterApi.list(trashItems, {}, signal);
   const healable = placed.items.filter(({ status }) => isTrue(status, healableCondition)).map(keyOf);
   const advice = ` (if its host is off, "${suggestCommand(connection, `muster cluster fenced ${name}`)}" saves ${healable.join(', ')})`;
   return [
     ...describe('the instances', placed.items.map(keyOf), healable.length > 0 ? advice : ''),
     ...describe('the volumes', listVolumesOnlyOn(name, volumes.items, pools.items)),
     ...describe('the only copies of the images', listImagesOnlyOn(name, stored.items)),
+    ...describe(
+      'the trash items',
+      listTrashOnlyOn(name, trash.items),
+      ' (purge them, or wait until they expire)',
+    ),
   ];
 }
 

@@ -16,7 +16,7 @@ export const exportedMarks: ReadonlySet<string> = new Set(
   [
     ...['aggregate-to', 'compose-network', 'contact', 'description', 'hwaddrs', 'maas-machine', 'prune'],
     ...['lxd-client', 'lxd-image', 'lxd-spellings', 'replica-cluster', 'replica-heir', 'replica-mode'],
-    ...['shares-images', 'shares-profiles', 'skip-trash', 'unaccepted'],
+    ...['out-of-service', 'shares-images', 'shares-profiles', 'skip-trash', 'unaccepted'],
   ].map((name) => `${musterGroup}/${name}`),
 );
 

@@ -1,9 +1,8 @@
-import type { Instance, InstanceSpec } from '../../api/generated/instance.ts';
+import type { InstanceSpec } from '../../api/generated/instance.ts';
 import { profiles } from '../../api/generated/resources.ts';
 import { printValue } from '../shared/sanitize-console.ts';
 import { formatYaml } from '../shared/yaml.ts';
 import { withCluster, type ClusterConnection } from '../shared/cluster-connection.ts';
-import { findPendingDiskRequests } from '../../api/storage/disk-requests.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
 import { getInstance } from './shared/instance-access.ts';
 import { openInstanceOrProfile } from './shared/configured.ts';
@@ -44,18 +43,12 @@ async function readSpec(
     : instance.spec;
   if (spec === undefined)
     throw new Error(`a profile of ${name} does not exist; "muster info ${name}" shows which`);
-  return withoutCarriedOut(spec, instance);
+  return withoutRemovedFields(spec);
 }
 
-/**
- * Omits completed rebuild and restore requests. If a user applied the printed spec later, or to another instance, those
- * requests would erase that instance's disk.
- */
-function withoutCarriedOut(
-  { rebuild: _rebuild, restore: _restore, ...spec }: InstanceSpec,
-  instance: Instance,
-): InstanceSpec {
-  return { ...spec, ...findPendingDiskRequests(instance) };
+/** The API would refuse these stored fields in another instance. */
+function withoutRemovedFields({ rebuild: _rebuild, restore: _restore, ...spec }: InstanceSpec): InstanceSpec {
+  return spec;
 }
 
 export async function printConfigKey(

@@ -106,7 +106,7 @@ export async function rebuildInstance(
   connection: ClusterConnection,
   first: string,
   second: string | undefined,
-  flags: WaitFlags & { readonly force?: boolean },
+  flags: WaitFlags & { readonly force?: boolean; readonly purge?: boolean },
 ): Promise<void> {
   const name = second ?? first;
   const instance = await getInstance(connection, name);
@@ -119,7 +119,7 @@ export async function rebuildInstance(
   const remote = parseRemoteImageRef(word);
   const image = remote === undefined ? word : await requireRemoteImage(connection, remote);
   await requireExisting(connection, connection.namespace, [['image', images, [image]]]);
-  await runOperation(connection, instance, { action: 'Rebuild', image }, flags);
+  await runOperation(connection, instance, { action: 'Rebuild', image, purge: flags.purge }, flags);
   if (flags.wait === false) return;
   console.error(`Instance ${name} rebuilt from image ${image}`);
 }

@@ -76,7 +76,11 @@ export async function restoreSnapshot(
   connection: ClusterConnection,
   name: string,
   snapshot: string,
-  { withSettings, withoutVolumes }: { readonly withSettings?: boolean; readonly withoutVolumes?: boolean },
+  {
+    purge,
+    withSettings,
+    withoutVolumes,
+  }: Partial<Record<'purge' | 'withoutVolumes' | 'withSettings', boolean>>,
 ): Promise<void> {
   const instance = await getInstance(connection, name);
   const found = await getSnapshot(connection, instance, snapshot);
@@ -92,6 +96,7 @@ export async function restoreSnapshot(
   await runOperation(connection, instance, {
     action: 'Restore',
     snapshot: found.metadata.name,
+    purge,
     withSettings,
     withVolumes,
   });

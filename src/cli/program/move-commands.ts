@@ -66,6 +66,7 @@ export function addMoveCommands(program: Command): void {
       "recreate an instance's root disk from its image or another one; snapshots and volumes are kept",
     )
     .option('-f, --force', 'rebuild even if the instance is running')
+    .option('--purge', 'erase the present disk at once, instead of keeping it in the trash')
     .addOption(noWaitOption())
     .addOption(namespaceOption())
     .action(lazyClusterAction(async () => (await load()).rebuildInstance, maxTimeoutMs));

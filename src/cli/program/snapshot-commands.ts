@@ -31,6 +31,7 @@ export function addSnapshotCommands(program: Command): void {
     'restore <instance> <snapshot>',
     'restore an instance from a snapshot; the present disk goes to the trash, if that is on',
   )
+    .option('--purge', 'erase the present disk at once, instead of keeping it in the trash')
     .option('--with-settings', 'also restore the settings that the instance had then')
     .option('--without-volumes', 'restore only the root disk, and leave its volumes as they are')
     .action(lazyClusterAction(async () => (await load()).restoreSnapshot, instanceCommandMs));

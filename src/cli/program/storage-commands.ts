@@ -151,6 +151,7 @@ function addVolumeSnapshotCommands(volume: Command): void {
   volume
     .command('restore <pool> <volume> <snapshot>')
     .description('restore a volume from a snapshot; the instances that use it must be stopped')
+    .option('--purge', 'erase the present disk at once, instead of keeping it in the trash')
     .addOption(whoseOption())
     .addOption(namespaceOption())
     .action(lazyClusterAction(async () => (await load()).restoreVolume, instanceCommandMs));

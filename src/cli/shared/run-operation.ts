@@ -10,7 +10,6 @@ import {
   restoresVolumes,
   targetNameOf,
 } from '../../api/operation.ts';
-import { snapshotSources } from '../../api/storage/snapshot-source.ts';
 import { hasFinished } from '../../operations/advance-operation.ts';
 import { advanceLocally, buildLocalOperation, isLocalOperation } from '../../operations/run-locally.ts';
 import type { Target } from '../../operations/step.ts';
@@ -57,7 +56,7 @@ export async function startOperation(
   target: Target,
   request: OperationRequest,
 ): Promise<Operation> {
-  return (await createOperation(connection, target, request)) ?? beginLocally(connection, target, request);
+  return (await createOperation(connection, target, request)) ?? buildLocalOperation(target, request);
 }
 
 /** Returns the Operation's success message. Ctrl-C cancels a copy; any other operation continues. */
@@ -138,21 +137,6 @@ function watchOperation(
       interrupt.aborted && seen.spec.cancel !== true ? await retryDuringElection(cancel) : seen,
     );
   });
-}
-
-/** An Operation that exists only in this process. A restore or rebuild is requested in the spec, which every member understands. */
-async function beginLocally(
-  { clusterApi, signal }: Connection,
-  target: Target,
-  given: OperationRequest,
-): Promise<Operation> {
-  const local = buildLocalOperation(target, given);
-  const { action, image, of, snapshot, to } = local.spec;
-  if (to !== undefined || action === 'Move') return local;
-  const now = local.metadata.creationTimestamp;
-  const spec = action === 'Rebuild' ? { image, rebuild: now } : { restore: { snapshot, request: now } };
-  await clusterApi.mergePatch<Target>(snapshotSources[of.kind], target.metadata, { spec }, {}, signal);
-  return { ...local, spec: { ...local.spec, request: now } };
 }
 
 export const endingSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;

@@ -14,6 +14,7 @@ import { nameVolumeSnapshot } from '../../api/storage/snapshot-source.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { expandSpec } from '../../api/instance/expand-spec.ts';
 import { reportChangeBlocker } from '../instance/shared/find-change-blocker.ts';
+import { readExpandedInstance } from '../instance/shared/attached-volumes.ts';
 import { getInstance } from '../instance/shared/instance-access.ts';
 import { describeSnapshots, getSnapshot, listSnapshots } from '../instance/shared/snapshot-access.ts';
 import { formatObject, formatObjects, type Column } from '../shared/output.ts';
@@ -228,13 +229,14 @@ export async function attachVolume(
   instance: string,
   place: readonly string[],
 ): Promise<void> {
-  const {
-    spec: { devices = {} },
-    status,
-  } = await getInstance(connection, instance);
-  const { metadata, spec } = await getVolumeFor(connection, pool, volume, status?.member);
+  const user = await getInstance(connection, instance);
+  const { devices } = await readExpandedInstance(connection, user);
+  const { metadata, spec } = await getVolumeFor(connection, pool, volume, user.status?.member);
   const { path, device = volume } = readPlace(spec, place);
-  if (devices[device] !== undefined) throw new UsageError(`${instance} already has a device ${device}`);
+  // A profile's device may be replaced only by name.
+  const isTaken = device === volume ? devices.has(device) : user.spec.devices?.[device] !== undefined;
+  if (isTaken)
+    throw new UsageError(`${instance} already has a device ${device}; give the volume another device name`);
   const disk = { path, volume: metadata.name };
   await reportChangeBlocker(
     connection,
@@ -305,7 +307,7 @@ export async function restoreVolume(
   pool: string,
   volume: string,
   snapshot: string,
-  flags: TargetFlags,
+  flags: TargetFlags & { readonly purge?: boolean },
 ): Promise<void> {
   const stored = await getVolume(connection, pool, volume, flags);
   const found = await getSnapshot(connection, stored, snapshot);
@@ -314,7 +316,11 @@ export async function restoreVolume(
     throw new UsageError(
       `volume "${volume}" is in use, and was not changed; run "muster stop ${users.join(' ')}" first`,
     );
-  await runOperation(connection, stored, { action: 'Restore', snapshot: found.metadata.name });
+  await runOperation(connection, stored, {
+    action: 'Restore',
+    snapshot: found.metadata.name,
+    purge: flags.purge,
+  });
   console.error(`Volume ${volume} restored from snapshot ${volume}/${snapshot}`);
 }
 

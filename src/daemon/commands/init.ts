@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import type { StoragePoolSpec } from '../../api/generated/storage-pool.ts';
 import { systemClock } from '../../base/clock.ts';
 import { OperatorError } from '../../base/operator-error.ts';
@@ -25,6 +26,8 @@ const firstNodeId = '1';
 export async function initMember(flags: InitFlags): Promise<void> {
   const problem = findNameProblem(flags.name);
   if (problem !== undefined) throw new OperatorError(problem);
+  if (flags.poolSource !== undefined && flags.poolSpec === undefined && !existsSync(flags.poolSource))
+    throw new OperatorError(`${flags.poolSource} does not exist; mount its disk, or create the directory`);
   await prepareMember(flags, { mayHoldInstances: false }, (dataDir) => createFirstMember(dataDir, flags));
 }
 

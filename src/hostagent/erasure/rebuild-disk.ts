@@ -29,10 +29,9 @@ export function isRebuildDue(stored: Instance, disk: Pick<DiskRecord, 'isMade' |
   );
 }
 
-export function findRebuildObstacle(stored: Instance, parts: InstanceParts): BlockedResolution | undefined {
+export function findRebuildObstacle(parts: InstanceParts): BlockedResolution | undefined {
   if (parts.isProtectedFromDeletion !== true) return undefined;
-  const wayOut = readDiskRequests(stored).rebuild === stored.spec.rebuild ? ', or remove spec.rebuild' : '';
-  const message = `security.protectedFromDeletion blocks the rebuild: unset it${wayOut}`;
+  const message = 'security.protectedFromDeletion blocks the rebuild: unset it';
   return { kind: 'blocked', reason: 'ProtectedFromDeletion', message };
 }
 
@@ -46,7 +45,7 @@ export async function rebuildDisk(
   const { stored, hostName, volume, known, parts, remember } = order;
   const { image: name = '' } = stored.spec;
   const { rebuild } = readDiskRequests(stored);
-  const obstacle = findRebuildObstacle(stored, parts);
+  const obstacle = findRebuildObstacle(parts);
   if (obstacle !== undefined) return obstacle;
   const image = parts.imageDigest === undefined ? undefined : await disks.findImage(parts.imageDigest);
   if (image === undefined)

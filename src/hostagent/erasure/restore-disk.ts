@@ -1,4 +1,3 @@
-import { explainSpecRestoreRefusal, includesVolumeSnapshots } from '../../api/capture/with-volumes.ts';
 import type { Instance, InstanceRestore } from '../../api/generated/instance.ts';
 import type { Snapshot } from '../../api/generated/snapshot.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
@@ -14,7 +13,6 @@ import {
   mustReportOperationStarted,
   isSameRestore,
   readDiskRequests,
-  findDiskReplacingOperation,
 } from '../../api/storage/disk-requests.ts';
 
 export interface RestoreDeps extends Pick<AgentTools, 'events'> {
@@ -69,8 +67,6 @@ export async function restoreDisk(
     const message = `cannot restore snapshot ${restore.snapshot}: ${name} has no such snapshot`;
     return { kind: 'blocked', reason: 'SnapshotNotFound', message };
   }
-  if (includesVolumeSnapshots(snapshot) && findDiskReplacingOperation(stored) === undefined)
-    return { kind: 'blocked', reason: 'HasVolumes', message: explainSpecRestoreRefusal(restore.snapshot) };
   const doing = `restoring snapshot ${restore.snapshot}`;
   if (
     !(await killForDiskReplacement(

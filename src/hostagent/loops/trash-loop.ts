@@ -21,7 +21,7 @@ import type { AgentInformers } from '../shared/informers.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
 import { createRecordStore } from '../shared/record-store.ts';
 import { computeTrashBytesToFree } from '../storage/shortage.ts';
-import { listPoolsWithDisks } from '../trash/list-pools-with-disks.ts';
+import { listPoolsInUse, listPoolsWithDisks } from '../trash/list-pools-with-disks.ts';
 import { StrayItems, type StrayRecord } from '../trash/stray-items.ts';
 import { reconcileItem } from '../trash/trash-agent.ts';
 import { TrashSpaceReclaimer } from '../trash/trash-space-reclaimer.ts';
@@ -73,7 +73,9 @@ export function createTrashLoops(
     const isShort = computeTrashBytesToFree(await disks.measure(pool, signal)) > 0;
     // A deletion's promise relies on this report.
     if (isShort !== (findPart(pool)?.shortOfSpace ?? false)) wake.pool(pool);
-    await space.relieve(pool, isShort, signal);
+    // The instances of other members may write to a shared pool.
+    const isInUse = poolHas(pools.get(pool), 'shared') || listPoolsInUse(informers).has(pool);
+    await space.relieve(pool, { isShort, isInUse }, signal);
     return undefined;
   });
   const strayQueue: WorkQueue = queueOf(deps, 'stray items', 1, (disk, signal) =>

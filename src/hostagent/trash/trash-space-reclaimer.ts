@@ -4,6 +4,7 @@ import type { TrashItem } from '../../api/generated/trash-item.ts';
 import {
   type StorageQuota,
   chooseTrashItemsToEvict,
+  isDisposableItem,
   isTrashItemEvictable,
   listTrashItemsOverLimit,
   sumItemBytes,
@@ -13,7 +14,7 @@ import { KeyedMutex } from '../../base/keyed-mutex.ts';
 import { dropTrashItem } from '../../workflows/drop-trash-item.ts';
 import { type AgentTools, uidOf } from '../shared/agent-tools.ts';
 import type { InstanceDisks } from '../instance/disk/instance-disks.ts';
-import { namespaceOfVolume } from '../shared/instance-names.ts';
+import { HostError } from '../exec/host-error.ts';
 import type { PoolUsage } from '../storage/driver.ts';
 import { type SpaceNeed, computeTrashBytesToFree, availableBytesOfPool } from '../storage/shortage.ts';
 
@@ -27,8 +28,7 @@ interface Demand {
   readonly cause: string;
   /** Returns how many bytes are missing. */
   readonly findLack: (usage: PoolUsage, trashBytes: number) => number;
-  /** The namespace whose items may be dropped. By default, any. */
-  readonly only?: string | undefined;
+  readonly mayDrop: (item: TrashItem) => boolean;
 }
 
 const pollMs = 200;
@@ -58,41 +58,52 @@ export class TrashSpaceReclaimer {
     );
   }
 
-  /** Keeps a tenth of the pool available, and the items of each namespace within their limit as objects. */
-  async relieve(pool: string, isShort: boolean, signal: AbortSignal): Promise<void> {
+  /** Keeps a tenth of the pool available to running instances, and the items of each namespace within their limit as objects. */
+  async relieve(
+    pool: string,
+    { isShort, isInUse }: { readonly isShort: boolean; readonly isInUse: boolean },
+    signal: AbortSignal,
+  ): Promise<void> {
     const deps = this.#deps;
     for (const item of listTrashItemsOverLimit(deps.listItems(pool).filter(isTrashItemEvictable)))
       await dropTrashItem(deps, item, `pool ${pool} has too many items of this namespace`, signal);
     if (!isShort) return;
-    while (
-      await this.#dropOne(pool, { cause: 'is short of space', findLack: computeTrashBytesToFree }, signal)
-    )
-      signal.throwIfAborted();
+    const mayDrop = (item: TrashItem): boolean => isInUse || isDisposableItem(item);
+    const demand = { cause: 'is short of space', findLack: computeTrashBytesToFree, mayDrop };
+    while (await this.#dropOne(pool, demand, signal)) signal.throwIfAborted();
   }
 
   /** Frees space for a disk that did not fit. Returns false if the trash cannot help. */
-  async reclaim(pool: string, volume: string, need: SpaceNeed, signal: AbortSignal): Promise<boolean> {
-    const { disks } = this.#deps;
-    // A disk without a size may never fit. It gets the space of other namespaces only if the pool is seen to be short.
-    const isProven = need !== 'unknown' || computeTrashBytesToFree(await disks.measure(pool, signal)) > 0;
-    const only = isProven ? undefined : namespaceOfVolume(volume);
+  async reclaim(pool: string, need: SpaceNeed, signal: AbortSignal): Promise<boolean> {
+    const { disks, listItems } = this.#deps;
     const findLack = (usage: PoolUsage, trashBytes: number): number => {
       if (need === 'unknown') return 1;
       const lackBytes = need - availableBytesOfPool(usage);
       return lackBytes > trashBytes ? 0 : lackBytes;
     };
-    if (!(await this.#dropOne(pool, { cause: 'needs the space for a new disk', findLack, only }, signal)))
-      return false;
+    if (
+      !(await this.#dropOne(
+        pool,
+        { cause: 'needs the space for a new disk', findLack, mayDrop: isDisposableItem },
+        signal,
+      ))
+    ) {
+      if (!listItems(pool).some(isTrashItemEvictable)) return false;
+      throw new HostError(
+        'NoSpace',
+        `pool ${pool} has no space for the disk; "muster trash purge" frees what its trash holds`,
+      );
+    }
     await this.#waitForErasures(pool, signal);
     await disks.releaseSpace(pool, signal);
     return true;
   }
 
-  #dropOne(pool: string, { cause, findLack, only }: Demand, signal: AbortSignal): Promise<boolean> {
+  #dropOne(pool: string, { cause, findLack, mayDrop }: Demand, signal: AbortSignal): Promise<boolean> {
     const { clock, clusterApi, disks, listItems } = this.#deps;
     return this.#turns.take(pool, signal, async () => {
       if (
-        !listItems(pool).some(isTrashItemEvictable) ||
+        !listItems(pool).filter(mayDrop).some(isTrashItemEvictable) ||
         findLack(await disks.measure(pool, signal), Infinity) <= 0
       )
         return false;
@@ -102,9 +113,7 @@ export class TrashSpaceReclaimer {
       // An item that cannot be measured must not keep the pool full.
       for (const item of listItems(pool).filter(isTrashItemEvictable))
         measured.push(await this.measure(item, signal).catch(() => item));
-      const items = measured.filter(
-        (one) => isTrashItemEvictable(one) && (only ?? one.spec.of.namespace) === one.spec.of.namespace,
-      );
+      const items = measured.filter((one) => isTrashItemEvictable(one) && mayDrop(one));
       const quotas = await clusterApi.list<StorageQuota>(resourceQuotas, {}, signal);
       const [item] = chooseTrashItemsToEvict(
         items,

@@ -187,7 +187,13 @@ export class Trash {
         name === undefined ? undefined : await clusterApi.get(operations, { ...metadata, name }, signal);
       const { annotations = {} } = operation?.metadata ?? {};
       const group = (annotations[trashGroupAnnotation] ?? annotations[restoredByAnnotation])?.slice(0, 64);
-      const cause = { reason, group, erasedBy: operation?.status?.requester?.name, snapshots: [] };
+      const cause = {
+        reason,
+        group,
+        erasedBy: operation?.status?.requester?.name,
+        snapshots: [],
+        isPurged: operation?.spec.purge,
+      };
       await this.#create(withFormerSettings(owner), { ...place, volume }, cause, signal);
     };
     return { keepAs: volume, record };
@@ -230,12 +236,18 @@ export class Trash {
   async #create(
     owner: DiskOwner,
     { pool, volume: disk, sizeBytes, links }: Place,
-    cause: Pick<Erasure, 'erasedBy' | 'group' | 'reason' | 'snapshots'>,
+    {
+      isPurged,
+      ...cause
+    }: Pick<Erasure, 'erasedBy' | 'group' | 'reason' | 'snapshots'> & {
+      readonly isPurged?: boolean | undefined;
+    },
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, clusterApi, disks, events, memberName } = this.#deps;
     const member = (await disks.isShared(pool)) ? undefined : memberName;
-    const times = { nowMs: nowUpperBound(clock), retentionHours: this.#readHours() || defaultRetentionHours };
+    const retentionHours = isPurged === true ? 0 : this.#readHours() || defaultRetentionHours;
+    const times = { nowMs: nowUpperBound(clock), retentionHours };
     this.#expect(disk);
     const isLeftBehind = ['Healed', 'Stray', 'Swapped'].includes(cause.reason);
     const earlier = isLeftBehind

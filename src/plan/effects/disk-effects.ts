@@ -31,7 +31,7 @@ function findDiskRequest(view: HostInstanceView): DiskRequest | undefined {
   // The host's own record is not available here, but the status mirrors it.
   const disk = { isMade: true, imageDigest };
   if (isRebuildDue(instance, disk)) {
-    const obstacle = findRebuildObstacle(instance, parts);
+    const obstacle = findRebuildObstacle(parts);
     const effect: Effect = obstacle
       ? { type: 'Blocked', message: obstacle.message }
       : { type: 'Erase', message: 'the root disk is rebuilt from the image' };

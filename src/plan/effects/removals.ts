@@ -1,6 +1,6 @@
 // The effects of a deletion that follow from its kind's `x-muster-removal`, and from what needs the object.
 import { namespaces } from '../../api/builtin.ts';
-import { instances, replicators, storageVolumes } from '../../api/generated/resources.ts';
+import { replicators } from '../../api/generated/resources.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { inUseFinalizer } from '../../api/names.ts';
 import { findRemovalRule } from '../../api/removal/find-removal-rule.ts';
@@ -48,10 +48,7 @@ export function forecastRemovals(scenario: Scenario): void {
   const message =
     'it is in use, so it is deleted only after its last user has left; no new instance can use it';
   for (const object of guarded) {
-    // The erasure of a volume already says that it waits for instances.
-    const users = (needs.get(keyOfObject(object)) ?? []).filter(
-      ({ user }) => object.kind !== storageVolumes.kind || user.kind !== instances.kind,
-    );
+    const users = needs.get(keyOfObject(object)) ?? [];
     if (users.some(({ user, isBlocking }) => isBlocking && isLasting(scenario, user)))
       scenario.note(object, { type: 'Blocked', message });
   }

@@ -21,9 +21,9 @@ import type { Transfer } from '../../api/generated/transfer.ts';
 import { withPoolMove } from '../../api/instance/root-device.ts';
 import type { KubernetesObject } from '../../api/meta.ts';
 import { restoresVolumes } from '../../api/operation.ts';
+import { readBytes } from '../../api/placement/demand.ts';
 import { isRenameSource } from '../../api/placement/is-renamed-from.ts';
 import type { Resource } from '../../api/resource.ts';
-import { findPendingDiskRequests } from '../../api/storage/disk-requests.ts';
 import type { Scenario } from '../scenario.ts';
 import { describeRestore } from './disk-effects.ts';
 import { forecastEncryptionChange } from './encryption.ts';
@@ -142,9 +142,14 @@ function followTransfer(scenario: Scenario, transfer: Transfer, before: Transfer
 
 function followVolume(scenario: Scenario, after: StorageVolume, before: StorageVolume | undefined): void {
   if (before === undefined) return;
-  const { restore } = findPendingDiskRequests({ spec: after.spec, status: after.status });
-  if (restore !== undefined && !isDeepStrictEqual(restore, before.spec.restore))
-    scenario.noteErasure(after, describeRestore(restore.snapshot).message);
+  const [was = Infinity, is = Infinity] = [before, after].map(
+    ({ spec }) => readBytes(spec.size) || undefined,
+  );
+  if (is < was && before.status?.path !== undefined)
+    scenario.note(after, {
+      type: 'AtRisk',
+      message: `it cannot be written to if its files exceed ${after.spec.size ?? ''}`,
+    });
   const from = after.status?.member;
   const to = after.spec.member;
   if (from === undefined || to === undefined || to === from || to === before.spec.member) return;

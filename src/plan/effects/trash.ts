@@ -14,6 +14,7 @@ import { poolHas } from '../../api/storage/driver-capabilities.ts';
 import {
   type StorageQuota,
   chooseTrashItemsToEvict,
+  isDisposableItem,
   listEvictableTrashItems,
   minFreeShare,
   sumItemBytes,
@@ -49,7 +50,8 @@ export function forecastTrashEvictions(scenario: Scenario): void {
     const place = `${pool} ${member ?? ''}`;
     const leastBytes = (taken.get(place)?.leastBytes ?? usedBytes) + need.leastBytes;
     const mostBytes = (taken.get(place)?.mostBytes ?? usedBytes) + need.mostBytes;
-    if (need.mostBytes === 0 || leastBytes - sumItemBytes(items) > totalBytes) continue;
+    if (need.mostBytes === 0 || leastBytes - sumItemBytes(items.filter(isDisposableItem)) > totalBytes)
+      continue;
     taken.set(place, { leastBytes, mostBytes });
     const choose = (bytes: number): readonly TrashItem[] =>
       chooseTrashItemsToEvict(items, bytes - (1 - minFreeShare) * totalBytes, quotas);

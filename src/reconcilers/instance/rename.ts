@@ -54,10 +54,10 @@ export const placeRenameTargetStep: Step<Draft<Instance>, RenameTargetDeps> = {
  * or its object.
  */
 function inheritRecords(former: Instance, epoch: number): InstanceStatus {
-  const { autostart, clusterGroup, evacuation, exit, pastRequests } = former.status ?? {};
+  const { autostart, clusterGroup, evacuation, exit } = former.status ?? {};
   const { from = '', evictedFrom } = evacuation ?? {};
   const stay = evacuation && { from, evictedFrom, ...readEvacuationRecord(former), epoch };
-  return { autostart, clusterGroup, evacuation: stay, exit, pastRequests };
+  return { autostart, clusterGroup, evacuation: stay, exit };
 }
 
 /**

@@ -27,6 +27,7 @@ export interface RemovalFacts {
   /** `namespace/name` of the images that no other member has. */
   readonly imagesOnlyOn: (member: string) => readonly string[];
   readonly volumesOnlyOn: (member: string) => readonly string[];
+  readonly trashOnlyOn: (member: string) => readonly string[];
   /** Returns the member's CephDisks, and its monitor until that is replaced. */
   readonly cephPartsOn: (member: string) => readonly string[];
   readonly countMembers: () => number;
@@ -43,7 +44,7 @@ export interface RemovalDeps extends RemovalFacts {
   readonly findCephLack: (member: string) => string | undefined;
   /** A CephDisk's own finalizer keeps it until its data has moved. */
   readonly deleteCephDisks: (member: string, signal: AbortSignal) => Promise<void>;
-  /** Deletes the trash items in its local pools. Returns false while it may still erase their disks. */
+  /** Deletes the disposable trash items in its local pools. Returns false while it may still erase their disks. */
   readonly emptyTrash: (member: string, signal: AbortSignal) => Promise<boolean>;
   /** Deletes the instance with the key `namespace/name`. Succeeds if it is already gone. */
   readonly deleteInstance: (key: string, signal: AbortSignal) => Promise<void>;
@@ -130,6 +131,7 @@ export function listObstacles(name: string, deps: RemovalFacts): readonly Outcom
     ['HasVolumes', 'it will leave when its volumes are gone:', deps.volumesOnlyOn(name)],
     ['HasCeph', 'it will leave when Ceph no longer needs', deps.cephPartsOn(name)],
     ['HasImages', 'no other member has the images', deps.imagesOnlyOn(name)],
+    ['HasTrash', 'it will leave when its trash items have expired or are purged:', deps.trashOnlyOn(name)],
   ] as const;
   return all.flatMap(([reason, text, keys]) =>
     keys.length === 0 ? [] : [blocked(reason, `${text} ${list(keys)}`)],

@@ -10,7 +10,7 @@ import { read, dryRunCreate } from '../client.ts';
 import { findResource } from '../kinds.ts';
 import { comesWithNamespace } from '../plan/plan-restore.ts';
 import type { RestorePlan } from '../plan/restore-plan.ts';
-import { createWithRestoreMarker, patch, type RestoreJob } from '../restore-job.ts';
+import { createWithRestoreMarker, patch, type RestoreJob, withRestoreMarker } from '../restore-job.ts';
 import type { RestoreSource } from '../sources/source.ts';
 import { createDisk } from './create-disks.ts';
 import { evictTrashForSpace } from './evict-trash-for-space.ts';
@@ -34,7 +34,8 @@ export async function dryRunPlan(job: RestoreJob, plan: RestorePlan): Promise<vo
   // the API would reject them.
   if (plan.first.length > 0) return;
   for (const { object, existing } of [...plan.volumes, ...plan.instances])
-    if (existing === undefined) await dryRunCreate(job.user, findResource(object), object);
+    if (existing === undefined)
+      await dryRunCreate(job.user, findResource(object), withRestoreMarker(job, object));
   for (const planned of plan.instances) await replaceSpec(job, planned, true);
   for (const planned of [...plan.volumes, ...plan.instances])
     if (planned.existing !== undefined && !isSwapped(planned))

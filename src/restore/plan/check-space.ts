@@ -4,6 +4,7 @@ import { isSharedDriver } from '../../api/storage/is-shared-driver.ts';
 import {
   type StorageQuota,
   chooseTrashItemsToEvict,
+  isDisposableItem,
   listEvictableTrashItems,
   sumItemBytes,
 } from '../../api/storage/trash-drops.ts';
@@ -37,13 +38,14 @@ export function checkSpace(
   },
 ): readonly TrashItem[] {
   const disks = [...plan.volumes, ...plan.instances].filter(({ trashItem }) => trashItem === undefined);
+  const disposable = trash.items.filter(isDisposableItem);
   const drops = new Set<TrashItem>();
   for (const [pool, own] of Map.groupBy(disks, (disk) => disk.pool)) {
     const unused = listFreeBytes(facts, pool);
     const free = new Map(
       [...unused].map(([name, bytes]) => [
         name,
-        bytes + sumItemBytes(listEvictableTrashItems(trash.items, pool, name)),
+        bytes + sumItemBytes(listEvictableTrashItems(disposable, pool, name)),
       ]),
     );
     const isShared = isSharedDriver(
@@ -61,12 +63,19 @@ export function checkSpace(
       // An overwritten disk is kept as a snapshot, and the new content is restored from a second snapshot.
       const neededBytes =
         member === undefined ? Math.max(...sizes) : sum(sizes) + sum(there.filter(isOverwritten).map(sizeOf));
-      demand(`in pool ${pool}`, neededBytes, free, member);
+      const hasTrash = listEvictableTrashItems(trash.items, pool, member).length > 0;
+      demand(
+        `in pool ${pool}`,
+        neededBytes,
+        free,
+        member,
+        hasTrash ? '; "muster trash purge" frees more' : '',
+      );
       // A member that the scheduler chooses later drops items by itself, once it runs out of space.
       const on = member ?? (isShared || free.size === 1 ? [...free.keys()][0] : undefined);
       const lackBytes = neededBytes - (unused.get(on ?? '') ?? Infinity);
       for (const item of chooseTrashItemsToEvict(
-        listEvictableTrashItems(trash.items, pool, on),
+        listEvictableTrashItems(disposable, pool, on),
         lackBytes,
         trash.quotas,
       ))
@@ -105,10 +114,11 @@ function demand(
   neededBytes: number,
   free: ReadonlyMap<string, number>,
   member: string | undefined,
+  advice = '',
 ): void {
   const freeBytes = member === undefined ? Math.max(0, ...free.values()) : (free.get(member) ?? 0);
   if (neededBytes <= freeBytes) return;
   throw new Error(
-    `not enough space ${where}${member === undefined ? '' : ` on ${member}`}: ${humanizeBytes(neededBytes)} needed, ${humanizeBytes(freeBytes)} free`,
+    `not enough space ${where}${member === undefined ? '' : ` on ${member}`}: ${humanizeBytes(neededBytes)} needed, ${humanizeBytes(freeBytes)} free${advice}`,
   );
 }

@@ -34,7 +34,7 @@ async function renameByCommits(run: Run, instance: string, to: string): Promise<
   const { manifests, observer } = run;
   const { object } = manifests?.find(instances, instance).manifest ?? {};
   if (manifests === undefined || object === undefined || observer.get(instances, to) !== undefined) return;
-  const patch = { metadata: { name: to }, spec: { renamedFrom: instance, rebuild: null } };
+  const patch = { metadata: { name: to }, spec: { renamedFrom: instance } };
   if ((await run.apply([applyMergePatch(object, patch) as object])).outcome === 'refused') return;
   await run.waitUntil(() => observer.get(instances, instance) === undefined, 120);
   await checkManifests(run, 'changed');

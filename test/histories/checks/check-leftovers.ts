@@ -63,6 +63,12 @@ export function checkLeftovers(observer: Observer, hosts: Hosts): readonly Probl
       observed
         .flatMap((resource) => observer.list(resource))
         .filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
+        // undo-a-mistake.md: a deleted pool stays for its items.
+        .filter(
+          ({ kind, metadata }) =>
+            kind !== 'StoragePool' ||
+            observer.list(kinds.trashItems).every(({ spec }) => spec.pool !== metadata.name),
+        )
         .map(({ kind, metadata }) => `${kind} ${metadata.name}`),
     ),
   ];

@@ -86,14 +86,14 @@ describe('host: a container whose volumes are block devices', function () {
     const of = { kind: 'Instance', name: 'web' };
     const metadata = {
       ...web,
-      name: 'large',
+      name: 'web.transfer-large',
       ownerReferences: [{ ...of, apiVersion, uid, controller: true }],
     };
     const object = { apiVersion, kind, metadata, spec: { of }, status: { member: 'm1' } };
     await agent.ask({ verb: 'create', resource: snapshots, object });
     await resize('16MiB');
-    await change({ restore: { snapshot: 'large' } });
-    assert.deepEqual((await until('Stopped'))?.status?.restored, { snapshot: 'large' });
+    await change({ restore: { snapshot: 'web.transfer-large' } });
+    assert.deepEqual((await until('Stopped'))?.status?.restored, { snapshot: 'web.transfer-large' });
     await resize('48MiB');
   });
 

@@ -75,8 +75,8 @@ for (const [driver, subnet] of [
     it('takes a snapshot of a running instance, also if the agent is killed meanwhile', async () => {
       const { status } = (await getInstance(agent, 'web')) ?? {};
       writeFileSync(letterOf('web'), 'before');
-      await killAt('after createSnapshot', () => take('web.a'));
-      const taken = await untilTaken('web.a');
+      await killAt('after createSnapshot', () => take('web.transfer-a'));
+      const taken = await untilTaken('web.transfer-a');
       assert.match(taken?.status?.takenAt ?? '', /^20/);
       writeFileSync(letterOf('web'), 'after');
       assert.equal((await untilReady('web'))?.status?.pid, status?.pid);
@@ -113,10 +113,12 @@ for (const [driver, subnet] of [
 
     it('restores a snapshot once, also if the agent is killed meanwhile, and restarts the instance', async () => {
       const { status } = (await getInstance(agent, 'web')) ?? {};
-      await killAt('before restoreSnapshot', () => change('web', { restore: { snapshot: 'web.a' } }));
+      await killAt('before restoreSnapshot', () =>
+        change('web', { restore: { snapshot: 'web.transfer-a' } }),
+      );
       const restored = await until(
         'web',
-        (seen) => seen?.status?.restored?.snapshot === 'web.a' && isTrue(seen.status, 'Ready'),
+        (seen) => seen?.status?.restored?.snapshot === 'web.transfer-a' && isTrue(seen.status, 'Ready'),
       );
       assert.notEqual(restored?.status?.pid, status?.pid);
       assert.equal(readFileSync(letterOf('web'), 'utf8'), 'before');
@@ -130,13 +132,13 @@ for (const [driver, subnet] of [
 
     it('reports that there is no such snapshot, and lets the instance run', async () => {
       const { status } = (await getInstance(agent, 'web')) ?? {};
-      await change('web', { restore: { snapshot: 'web.never' } });
+      await change('web', { restore: { snapshot: 'web.transfer-never' } });
       const told = await until(
         'web',
         (seen) => findCondition(seen?.status, 'Prepared')?.reason === 'SnapshotNotFound',
       );
       assert.equal(told?.status?.pid, status?.pid);
-      await change('web', { restore: { snapshot: 'web.a', request: 'again' } });
+      await change('web', { restore: { snapshot: 'web.transfer-a', request: 'again' } });
       await until(
         'web',
         (seen) => seen?.status?.restored?.request === 'again' && isTrue(seen.status, 'Ready'),
@@ -145,7 +147,7 @@ for (const [driver, subnet] of [
     });
 
     it('creates another instance from the snapshot', async () => {
-      const spec = { from: { kind: 'Snapshot', name: 'web.a' } };
+      const spec = { from: { kind: 'Snapshot', name: 'web.transfer-a' } };
       await agent.ask({ verb: 'create', resource: instances, object: buildPlacedInstance('twin', spec) });
       await untilReady('twin');
       assert.equal(readFileSync(letterOf('twin'), 'utf8'), 'before');
@@ -155,15 +157,15 @@ for (const [driver, subnet] of [
 
     it('deletes a snapshot with its object, also if the agent is killed meanwhile', async () => {
       await killAt('after deleteSnapshot', () =>
-        agent.ask({ verb: 'delete', resource: snapshots, name: key('web.a') }),
+        agent.ask({ verb: 'delete', resource: snapshots, name: key('web.transfer-a') }),
       );
       await eventually(
-        () => getSnapshot('web.a'),
+        () => getSnapshot('web.transfer-a'),
         (seen) => seen === undefined,
         waitMs,
       );
       assert.deepEqual(
-        readdirSync(volumes()).filter((entry) => entry.includes('web.a')),
+        readdirSync(volumes()).filter((entry) => entry.includes('web.transfer-a')),
         [],
       );
     });

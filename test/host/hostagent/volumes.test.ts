@@ -106,17 +106,18 @@ describe('host: a custom volume', function () {
       apiVersion,
       kind: 'Snapshot',
       status: { member: 'm1' },
-      metadata: { ...key('data.a'), finalizers: ['muster.dev/snapshot'], ownerReferences: [owner] },
+      metadata: { ...key('data.transfer-a'), finalizers: ['muster.dev/snapshot'], ownerReferences: [owner] },
       spec: { of: { kind: 'StorageVolume', name: 'data' } },
     };
     await agent.ask({ verb: 'create', resource: snapshots, object });
     await eventually(
-      () => agent.ask({ verb: 'get', resource: snapshots, name: key('data.a') }) as Promise<Snapshot>,
+      () =>
+        agent.ask({ verb: 'get', resource: snapshots, name: key('data.transfer-a') }) as Promise<Snapshot>,
       (seen) => isTrue(seen.status, 'Ready'),
       waitMs,
     );
     await run('first', 'sh', '-c', 'echo after >/srv/letter');
-    const patch = { spec: { restore: { snapshot: 'data.a' } } };
+    const patch = { spec: { restore: { snapshot: 'data.transfer-a' } } };
     await agent.ask({ verb: 'patch', resource: storageVolumes, name: key('data'), patch });
     const waits = await eventually(
       () => getVolume(),
@@ -137,7 +138,7 @@ describe('host: a custom volume', function () {
     await setRunning(false);
     await eventually(
       () => getVolume(),
-      (seen) => seen?.status?.restored?.snapshot === 'data.a' && isTrue(seen.status, 'Ready'),
+      (seen) => seen?.status?.restored?.snapshot === 'data.transfer-a' && isTrue(seen.status, 'Ready'),
       waitMs,
     );
     await setRunning(true);
@@ -153,7 +154,7 @@ describe('host: a custom volume', function () {
       resource: storagePools,
       object: { ...pool, spec: { driver: 'dir' } },
     });
-    const spec = { pool: 'folders', from: { kind: 'Snapshot', name: 'data.a' } };
+    const spec = { pool: 'folders', from: { kind: 'Snapshot', name: 'data.transfer-a' } };
     const metadata = { ...key('copy'), finalizers: ['muster.dev/volume'] };
     const object = { apiVersion, kind: 'StorageVolume', metadata, spec, status: { member: 'm1' } };
     await agent.ask({ verb: 'create', resource: storageVolumes, object });

@@ -69,12 +69,6 @@ describe('apiserver: exclusive claims on an instance by disruptive operations', 
 
   for (const [status, spec, refusal] of [
     [{ move }, { hold: 'x' }, /spec.hold cannot be set while it is claimed by its move to member b/],
-    [{ claim: overwrite }, { rebuild: 'x' }, /spec.rebuild .* claimed by BackupRestore r/],
-    [
-      { renamedTo: { name: 'shop', uid: '2' } },
-      { restore: { snapshot: 's' } },
-      /spec.restore .* its rename to shop/,
-    ],
   ] as const)
     it(`refuses with ${refusal.source}`, async () => {
       const name = await launch(status);
@@ -82,9 +76,12 @@ describe('apiserver: exclusive claims on an instance by disruptive operations', 
       assert.equal((await change(name, { spec: { description: 'other changes pass' } })).code, 200);
     });
 
-  it('accepts a rebuild that can wait for a move', async () => {
-    assert.equal((await claimAfter(await launch({ move }), { spec: { rebuild: 'x' } }))?.action, 'Move');
-  });
+  for (const spec of [{ rebuild: 'x' }, { restore: { snapshot: 'web.transfer-a' } }])
+    it(`refuses ${Object.keys(spec).join()} in a spec, and names what replaces it`, async () =>
+      assert.match(
+        (await change(await launch({}), { spec })).text,
+        /no longer has an effect; .* an Operation/,
+      ));
 
   it('refuses any client the rename of a replica, or of an instance that is being overwritten', async () => {
     const spec = { replicas: 0, template: { spec: { image: 'i' } } };

@@ -87,7 +87,7 @@ describe('apiserver: the rollout settings of an InstanceSet', () => {
     [{ image: 'b' }, /the image cannot be changed in place on db-0; set spec.updateStrategy.type to Replace/],
     [{ type: 'virtual-machine' }, /the type cannot/],
     [{ devices: rootIn('slow') }, /the pool of the root disk cannot/],
-    [{ rebuild: 'now' }, /spec.rebuild: .*cannot be changed in place/],
+    [{ rebuild: 'now' }, /spec.rebuild: .*no longer has an effect/],
     [{ ephemeral: true }, /spec.ephemeral: .*cannot be changed in place/],
   ] as const) {
     it(`answers ${want.source} to a change in place`, async () =>

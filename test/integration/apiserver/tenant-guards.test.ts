@@ -71,7 +71,7 @@ describe('apiserver: what a tenant can reach', () => {
 
   describe('through references', () => {
     const refused = [
-      ['another image', { image: 'db-copy', rebuild: '1' }, /Image ."db-copy.*images\/content/],
+      ['another image', { image: 'db-copy', rebuildOnImageUpdate: true }, /Image ."db-copy.*images\/content/],
       ['a volume', mount('private', true), /StorageVolume ."private.*may not patch/],
       ['write access to a read-only volume', mount('shared', false), /StorageVolume ."shared/],
       ["a profile's volume", { profiles: ['mounting'] }, /StorageVolume ."private/],
@@ -89,7 +89,7 @@ describe('apiserver: what a tenant can reach', () => {
     });
 
     it('stored references stay valid', async () => {
-      await expect(200, changeWeb(cleo, { rebuild: '1', running: true }));
+      await expect(200, changeWeb(cleo, { description: 'changed', running: true }));
     });
 
     it("an Operation can rebuild from the instance's own image, but from no other", async () => {

@@ -111,19 +111,6 @@ describe('cli: safeguards for commands with unexpected effects', function () {
     devices: { store: { type: 'disk', disk: { path: '/srv', volume } } },
   });
 
-  it('hides completed requests from the settings', async () => {
-    const spec = { image: 'i', rebuild: 'once', restore: { snapshot: 'good' } };
-    await make('Instance', 'done', spec, { rebuilt: spec.rebuild, restored: spec.restore });
-    await make('Instance', 'due', spec);
-    assert.equal((await muster('config show done -n blue')).stdout, 'image: i\n');
-    assert.match((await muster('config show due -n blue')).stdout, /rebuild: once\nrestore:/);
-  });
-
-  it('warns of pending requests that will erase a disk, and how to cancel them', async () => {
-    assert.doesNotMatch((await muster('info done -n blue')).stdout, /^Due/m);
-    assert.match((await muster('info due -n blue')).stdout, /^Due: .*spec.rebuild.*\nDue: .*spec.restore/m);
-  });
-
   it('refuses to discard a stray instance that exists on two members, unless the member is specified', async () => {
     const members = '/apis/muster.dev/v1alpha1/members';
     const stray = {

@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { secrets } from '../../../src/api/builtin.ts';
+import { generateIdentity } from 'age-encryption';
+import { resourceQuotas, secrets } from '../../../src/api/builtin.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
 import { outOfServiceLabel } from '../../../src/api/instance/out-of-service.ts';
+import { capacityFile } from '../../../src/hostagent/storage/sim/sim-space.ts';
 import { neverAborted } from '../../support/build-objects.ts';
 import { tryMuster } from '../../support/clients/run-muster.ts';
+import { eventually } from '../../support/eventually.ts';
 import { SimMembers } from '../../support/members/sim-members.ts';
 
 const { instances, instanceSets, storageVolumes } = kinds;
@@ -121,6 +124,44 @@ describe('with default settings, nothing erases or mixes data', function () {
     assert.equal((await untilReady('db-before')).metadata.labels?.[outOfServiceLabel], 'true');
     const key = { namespace: 'muster-system', name: 'backup-nas' };
     await assert.rejects(sim.api.delete(secrets, key, {}, neverAborted), /schedule nas need its key/);
+    const keyless = { spec: { keySecretName: null, encryption: 'None' } };
+    await assert.rejects(sim.patch(kinds.backupSchedules, 'nas', keyless), /schedule nas need its key/);
+  });
+
+  it('restores with a former key, and counts no backup whose key is gone', async () => {
+    const place = { namespace: 'muster-system', name: 'backup-nas' };
+    const former = readFileSync(path.join(sim.daemons.root, 'key'), 'utf8');
+    const key = await generateIdentity();
+    const store = (text: string) =>
+      sim.api.mergePatch(secrets, place, { stringData: { key: text } }, {}, neverAborted);
+    const untilPoints = (count: number) =>
+      eventually(`${count} restore points`, 60_000, async () => {
+        const { items } = await sim.api.list(kinds.restorePoints, {}, neverAborted);
+        assert.equal(items.length, count);
+        return items;
+      });
+    await store(`${key}\n${former}`);
+    const [point] = await untilPoints(1);
+    await muster(`backup restore --id ${point?.metadata.name} --instance db --as db-rotated`);
+    assert.deepEqual(await read('db-rotated'), ['monday', 'monday']);
+    // Only a schedule that is created again can lack the key of its backups.
+    const { spec } = await sim.until(kinds.backupSchedules, 'nas', () => true);
+    await sim.api.create(
+      secrets,
+      {
+        apiVersion: 'v1',
+        kind: 'Secret',
+        metadata: { ...place, name: 'other' },
+        stringData: { key },
+      } as never,
+      neverAborted,
+    );
+    await sim.remove(kinds.backupSchedules, 'nas');
+    await sim.untilGone(kinds.backupSchedules, 'nas');
+    await sim.create(kinds.backupSchedules, 'nas', { ...spec, keySecretName: 'other' });
+    await untilPoints(0);
+    await muster('backup run nas');
+    await untilPoints(1);
   });
 
   it('writes no backup into a mount point whose mount is gone', async () => {
@@ -145,5 +186,34 @@ describe('with default settings, nothing erases or mixes data', function () {
     await muster('trash restore --volume old');
     await muster('volume delete spare old --purge');
     await sim.untilGone(kinds.storagePools, 'spare');
+  });
+
+  it('erases nothing in a pool that is short of space without a purge, and keeps its items while nothing runs', async () => {
+    await sim.create(kinds.storagePools, 'tight', { driver: 'dir' });
+    for (const name of ['kept', 'idle']) await muster(`create busybox ${name} --storage tight --target n2`);
+    await muster('snapshot idle early');
+    await muster('delete kept');
+    writeFileSync(path.join(sim.daemons.dataDir('n2'), 'pools', 'tight', capacityFile), '1');
+    const [disk] = globSync(`${sim.daemons.dataDir('n2')}/pools/tight/instances/default_idle_*/rootfs`);
+    writeFileSync(`${disk}/large`, 'large');
+    await sim.until(kinds.storagePools, 'tight', ({ status }) =>
+      JSON.stringify(status).includes('shortOfSpace'),
+    );
+    for (const line of ['delete idle', 'rebuild idle', 'restore idle early'])
+      assert.match(await muster(line, 1), /pool tight is short of space.*--purge/);
+    await muster('restore idle early --purge');
+    await eventually('only the first item', 30_000, async () =>
+      assert.doesNotMatch(await muster('trash list'), /idle/),
+    );
+    assert.match(await muster('trash list'), /kept/);
+    assert.match(await muster('cluster remove n2', 2), /the trash items default\/kept-/);
+  });
+
+  it("refuses a pool that ignores sizes under a storage quota, and a volume in the place of a profile's device", async () => {
+    await sim.create(kinds.storagePools, 'lax', { driver: 'dir', dir: { optionalQuotas: true } });
+    await muster('volume create local root');
+    assert.match(await muster('volume attach local root db /mnt', 2), /already has a device root/);
+    await sim.create(resourceQuotas as never, 'disks', { hard: { 'requests.storage': '1Ti' } });
+    assert.match(await muster('volume create lax small size=10MiB', 1), /pool lax need not enforce sizes/);
   });
 });

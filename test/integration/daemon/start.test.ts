@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { chmod, copyFile, readFile, rename, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, copyFile, readFile, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Agent, request } from 'undici';
 import { clusters, members, storagePools } from '../../../src/api/generated/resources.ts';
@@ -53,6 +53,8 @@ describe('daemon: startup failures', function () {
     await chmod(cluster.root, 0o711); // containers have to pass
     assert.equal((await cluster.init('n2', ['--pool-source', 'here'])).code, 2);
     const source = path.join(cluster.root, 'wanted');
+    assert.notEqual((await cluster.init('n2', ['--pool-source', source])).code, 0);
+    await mkdir(source);
     assert.equal((await cluster.init('n2', ['--pool-source', source])).code, 0);
     await cluster.start('n2');
     const clusterApi = cluster.api('n2');

@@ -137,6 +137,8 @@ describe('daemon: lxc-style commands for pools and volumes', function () {
   it('deletes volumes and pools that nothing uses', async () => {
     for (const volume of ['fast data', 'local now', 'local past'])
       await succeed(`storage volume delete ${volume}`);
+    assert.match((await muster('storage delete fast'))[2], /has disks in the trash/);
+    await succeed('trash purge --all --yes');
     await succeed('storage delete fast');
     await waitUntilFound(
       'no pool any more',

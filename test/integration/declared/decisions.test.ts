@@ -220,7 +220,7 @@ describe("the API server: manifests and Muster's decisions", function () {
         await admin.create(namespaces, build(namespaces, {}), signal);
         const manifest = build(
           instances,
-          { spec: { image: 'a', running: true, rebuild: 'once' } },
+          { spec: { image: 'a', running: true, moveToPool: 'once' } },
           { namespace },
         );
         await admin.create(instances, { ...manifest, spec: { image: 'a', running: false } }, signal);
@@ -230,11 +230,11 @@ describe("the API server: manifests and Muster's decisions", function () {
         await apply(manifest, force);
         await promote(admin, site('standby'));
         await apply(manifest);
-        const { rebuild, running } = (await read(instances, manifest)).spec;
-        assert.deepEqual({ rebuild, running }, { rebuild: undefined, running: true });
+        const { moveToPool, running } = (await read(instances, manifest)).spec;
+        assert.deepEqual({ moveToPool, running }, { moveToPool: undefined, running: true });
 
-        await apply({ ...manifest, spec: { ...manifest.spec, rebuild: 'again' } });
-        assert.equal((await read(instances, manifest)).spec.rebuild, 'again');
+        await apply({ ...manifest, spec: { ...manifest.spec, moveToPool: 'again' } });
+        assert.equal((await read(instances, manifest)).spec.moveToPool, 'again');
       });
     });
 

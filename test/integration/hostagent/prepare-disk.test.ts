@@ -20,7 +20,7 @@ const ignore = () => undefined;
 const volume = volumeName('default_web', 'u1');
 const of = { kind: 'Instance', name: 'web' };
 const snapshot = {
-  metadata: { name: 'web.a', uid: 's1', ownerReferences: [{ ...of, uid: 'u1' }] },
+  metadata: { name: 'web.transfer-a', uid: 's1', ownerReferences: [{ ...of, uid: 'u1' }] },
   spec: { of },
   status: { takenAt: '2026-01-01T00:00:00Z' },
 };
@@ -66,7 +66,11 @@ describe('hostagent/agents/instance/prepare-disk: a spec that changes while its 
       disks,
       driver,
       jobs,
-      pass: async (spec: Partial<InstanceSpec>, name = 'one', rootBytes?: number): Promise<string> => {
+      pass: async (
+        { operation, ...spec }: Partial<InstanceSpec> & { operation?: object },
+        name = 'one',
+        rootBytes?: number,
+      ): Promise<string> => {
         const built = buildInstance('web', { uid: 'u1' });
         const parts = {
           pool: { metadata: { name } },
@@ -74,7 +78,7 @@ describe('hostagent/agents/instance/prepare-disk: a spec that changes while its 
           rootBytes,
           limits: {},
         } as InstanceParts; // likewise
-        const stored = { ...built, spec: { ...built.spec, ...spec } };
+        const stored = { ...built, spec: { ...built.spec, ...spec }, status: { operation } } as typeof built;
         return (await prepareDisk(deps, stored, 'default_web', parts, signal)).kind;
       },
       /** No job gets its turn until the answer is called. */
@@ -89,7 +93,10 @@ describe('hostagent/agents/instance/prepare-disk: a spec that changes while its 
     };
   }
 
-  for (const desired of [{ restore: { snapshot: 'web.a' } }, { rebuild: 'now' }]) {
+  for (const desired of [
+    { restore: { snapshot: 'web.transfer-a' } },
+    { operation: { action: 'Rebuild', diskID: 'u1-0', phase: 'Started' } },
+  ]) {
     it(`lets nothing start on a disk that is about to be replaced: ${JSON.stringify(desired)}`, async () => {
       const member = await openMember();
       await member.pass({});

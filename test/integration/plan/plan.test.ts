@@ -184,16 +184,6 @@ describe('plan: on three members', function () {
     ]);
   });
 
-  it("predicts that removing an instance's protection unblocks a pending rebuild", async () => {
-    const patch = (spec: object) =>
-      requestPlan(admin, { changes: [{ action: 'Patch', object: buildObject('Instance', 'db', spec) }] });
-    const waiting = { rebuild: 'now', security: { protectedFromDeletion: true } };
-    assert.deepEqual(listEffects(await patch(waiting)), ['Instance db: Change Blocked']);
-    await members.patch(instances, 'db', { spec: waiting });
-    assert.deepEqual(listEffects(await patch({ security: null })), ['Instance db: Change Restart Erase']);
-    await members.patch(instances, 'db', { spec: { rebuild: null, security: null } });
-  });
-
   it('places new instances using objects from the same manifests, and counts earlier planned placements', async () => {
     const devices = { root: { type: 'disk', disk: { path: '/', pool: 'fast' } } };
     const placement = { placementGroup: 'apart' };
@@ -468,10 +458,13 @@ describe('plan: on three members', function () {
       const { code, stdout } = await muster(`plan -f ${directory} --prune app=shop`);
       assert.equal(code, 5);
       assert.match(stdout, /Instance default\/db +erase[^]*Plan: delete: 1, erase: 1; unchanged: 1/);
-      await writeFile(path.join(directory, '.db.yaml'), format([buildInstance('db', { rebuild: 'hidden' })]));
+      await writeFile(
+        path.join(directory, '.db.yaml'),
+        format([buildInstance('db', { ephemeral: true, running: false })]),
+      );
       assert.match(
         (await muster(`plan -f ${directory}`)).stdout,
-        /Instance default\/db +erase +the root disk is rebuilt/,
+        /Instance default\/db +erase +it is ephemeral/,
       );
       await writeFile(path.join(directory, 'new.YAML'), format([buildInstance('new')]));
       assert.doesNotMatch((await muster(`plan -f ${directory}`)).stdout, /create/);

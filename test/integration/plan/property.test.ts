@@ -15,7 +15,7 @@ import { eventually } from '../../support/eventually.ts';
 import { SimMembers } from '../../support/members/sim-members.ts';
 import { DisruptionObserver } from '../../support/observers/disruption-observer.ts';
 import { listEffects, requestPlan } from '../../support/plan.ts';
-import { drawChanges, firstChanges, isRebuildBlocked } from '../../support/workloads/random-changes.ts';
+import { drawChanges, firstChanges } from '../../support/workloads/random-changes.ts';
 
 const seed = readSeed();
 const rounds = Number(process.env['MUSTER_PLAN_ROUNDS'] ?? 30);
@@ -31,7 +31,6 @@ function listNamed({ objects }: Plan): readonly string[] {
 function isSettled(instance: Instance): boolean {
   const { metadata, status = {} } = instance;
   if (metadata.deletionTimestamp !== undefined || status.move !== undefined) return false;
-  if (isRebuildBlocked(instance)) return true;
   const state = shouldRun(instance) ? 'Running' : 'Stopped';
   return (
     status.observedGeneration === metadata.generation &&
@@ -66,8 +65,7 @@ describe(`plan: predictions compared with the cluster's actual behaviour, with s
   const settle = (named: readonly string[], about: string): Promise<void> =>
     eventually(about, 60_000, async () => {
       const found = await listInstances();
-      const blocked = found.filter(isRebuildBlocked).map(({ metadata }) => `${metadata.name} Blocked`);
-      const seen = [...observer.look(), ...blocked];
+      const seen = observer.look();
       assert.deepEqual(
         named.filter((line) => !seen.includes(line)),
         [],

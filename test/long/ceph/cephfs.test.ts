@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { replaceDisk } from '../../support/replace-disk.ts';
 import { join } from 'node:path';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { storageVolumes } from '../../../src/api/generated/resources.ts';
@@ -105,8 +106,11 @@ describe('long: a volume on CephFS', () => {
     const [near, far] = isOnFirst ? ['a', 'b'] : ['b', 'a'];
     await driveMachine(cluster, near).sh('echo unsynced >/data/last');
     await muster(`stop --force ${near}`);
-    const restore = JSON.stringify({ spec: { restore: { snapshot: 'volume-data.first' } } });
-    await cluster().kubectl(['patch', 'storagevolume', 'data', '--type=merge', '-p', restore]);
+    await using api = cluster().openApi(1);
+    await replaceDisk(api, await cluster().get(storageVolumes, 'data'), {
+      action: 'Restore',
+      snapshot: 'volume-data.first',
+    });
     await untilVolumeSays('data', new RegExp(`waiting until ${far} is stopped`));
     assert.equal(await driveMachine(cluster, far).sh('cat /data/last /data/letter'), 'unsynced\nafter');
     await muster(`stop --force ${far}`);

@@ -1,4 +1,5 @@
 import { findCondition, isTrue } from '../../../src/api/conditions.ts';
+import { replaceDisk } from '../../support/replace-disk.ts';
 import { clusters, instances, snapshots, storageVolumes } from '../../../src/api/generated/resources.ts';
 import { elapse } from '../../support/elapse.ts';
 import { SimMembers } from '../../support/members/sim-members.ts';
@@ -29,10 +30,17 @@ describe('long: a standby copy while things change', function () {
   after(() => sim.daemons[Symbol.asyncDispose]());
 
   for (const [what, erase] of [
-    ['a rebuild', () => sim.patch(instances, 'web', { spec: { rebuild: 'now' } })],
+    [
+      'a rebuild',
+      async () => replaceDisk(sim.api, await sim.until(instances, 'web', () => true), { action: 'Rebuild' }),
+    ],
     [
       'the restore of a volume',
-      () => sim.patch(storageVolumes, 'data', { spec: { restore: { snapshot: 'early' } } }),
+      async () =>
+        replaceDisk(sim.api, await sim.until(storageVolumes, 'data', () => true), {
+          action: 'Restore',
+          snapshot: 'early',
+        }),
     ],
   ] as const) {
     it(`heals nothing after ${what}, until it is renewed`, async () => {

@@ -9,7 +9,7 @@ import path from 'node:path';
 import { runCommand } from '../../../scripts/lab/run-command.ts';
 import { describeNetwork } from '../../../scripts/lab/spec.ts';
 import type { InstanceSpec } from '../../../src/api/generated/instance.ts';
-import { images } from '../../../src/api/generated/resources.ts';
+import { images, instances } from '../../../src/api/generated/resources.ts';
 import { musterApiVersion } from '../../../src/api/meta.ts';
 import { runMuster } from '../../support/clients/run-muster.ts';
 import { kubectlPath, useTestCluster } from '../../support/cluster.ts';
@@ -83,7 +83,16 @@ describe('long: a Debian container with systemd', function () {
     launch: () => applyInstance('applied'),
     limit: () => applyInstance('applied', { resources: { memory: '300MiB' } }),
     snapshot: () => apply('Snapshot', 'good', { of: { kind: 'Instance', name: 'applied' } }),
-    restore: () => applyInstance('applied', { restore: { snapshot: 'good' } }),
+    async restore() {
+      const diskID = (await cluster().get(instances, 'applied')).status?.diskID;
+      await apply('Operation', 'back', {
+        action: 'Restore',
+        of: { kind: 'Instance', name: 'applied' },
+        snapshot: 'good',
+        diskID,
+      });
+      await cluster().kubectl(['wait', '--for=condition=Complete', 'operation/back', '--timeout=2m']);
+    },
     async publish() {
       await apply('Image', 'applied', { source: { snapshot: 'good' } });
       await applyInstance('applied-published', { image: 'applied' });

@@ -114,22 +114,6 @@ export const disruptions = {
     root: 'none',
     run: (subject) => operate(subject, (seen) => ({ action: 'Rebuild', diskID: readDiskID(seen) })),
   },
-  'rebuild by spec': {
-    phases: {
-      requested: ({ spec }) => spec.rebuild !== undefined,
-      started: ({ status }) => findCondition(status, 'Prepared')?.reason === 'Preparing',
-    },
-    holder: /spec\.rebuild|another request has replaced the disk|not the current disk/,
-    root: 'none',
-    async run(subject) {
-      const rebuild = suffix();
-      const asked = await subject.patch(kinds.instances, subject.name, { spec: { rebuild } });
-      await subject.until(kinds.instances, asked, (seen) => {
-        assert(seen !== undefined && seen.metadata.uid === asked.metadata.uid, 'it was deleted');
-        return seen.status?.rebuilt === seen.spec.rebuild;
-      });
-    },
-  },
   overwrite: {
     phases: {
       claimed: ({ status }) => status?.claim?.action === 'Overwrite',

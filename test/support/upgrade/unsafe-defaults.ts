@@ -46,6 +46,19 @@ export function useUnsafeDefaults(cluster: () => TestCluster, muster: Muster, is
     await cluster().apply({ apiVersion, kind, metadata: { name: 'ledger' }, spec });
     await muster('rollout status ledger');
     await inside('ledger-0', 'echo kept >/note');
+    await cluster().kubectl(['patch', 'cluster/cluster', '--type=merge', '-p', '{"spec":{"trash":null}}']);
+    await muster('volume create local doomed --target n1');
+    await muster('launch busybox mixed --target n1 -v own:/own');
+    await muster('snapshot mixed monday', ...(isImitated() ? ['--without-volumes'] : []));
+    if (!isImitated()) await requestRebuild('first');
+    await inside('mixed', 'echo kept >/note');
+  }
+
+  async function requestRebuild(rebuild: string): Promise<void> {
+    const patch = JSON.stringify({ spec: { rebuild } });
+    await cluster().kubectl(['patch', 'instance/mixed', '--type=merge', '-p', patch]);
+    await cluster().kubectl(['wait', 'instance/mixed', `--for=jsonpath={.status.rebuilt}=${rebuild}`]);
+    await cluster().kubectl(['wait', 'instance/mixed', '--for=condition=Ready']);
   }
 
   async function expectDataKept(): Promise<void> {
@@ -54,6 +67,11 @@ export function useUnsafeDefaults(cluster: () => TestCluster, muster: Muster, is
     await muster('rollout status ledger');
     assert.equal(await inside('ledger-0', 'cat /note'), 'kept\n');
     assert.equal((await cluster().get(storageVolumes, 'common')).spec.shared, true);
+    await assert.rejects(requestRebuild('second'), /no longer has an effect/);
+    await assert.rejects(muster('restore mixed monday'), /--without-volumes/);
+    assert.equal(await inside('mixed', 'cat /note'), 'kept\n');
+    await muster('volume delete local doomed');
+    await muster('trash restore --volume doomed');
   }
 
   return {

@@ -1,4 +1,3 @@
-import { findCondition } from '../../../src/api/conditions.ts';
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { PlanChange } from '../../../src/api/plan.ts';
 import type { Random } from '../../proof/random.ts';
@@ -46,12 +45,6 @@ export const firstChanges: readonly PlanChange[] = [
 export function drawChanges(random: Random, situation: Situation): readonly PlanChange[] {
   const { round, instances, evacuated } = situation;
   if (evacuated !== undefined) return [patch('Member', evacuated, { evacuated: false })];
-  // A blocked rebuild holds up other requests and the next start. The end of the protection releases it.
-  const blocked = instances.filter(isRebuildBlocked);
-  if (blocked.length > 0)
-    return blocked.map(({ metadata }) =>
-      patch('Instance', metadata.name, { security: { protectedFromDeletion: false } }),
-    );
   if (random.next() < 0.1) return [patch('Member', random.pick(['n2', 'n3']), { evacuated: true })];
   const single = instances.filter(({ metadata }) => metadata.ownerReferences === undefined);
   const drawers = [
@@ -68,10 +61,6 @@ export function drawChanges(random: Random, situation: Situation): readonly Plan
   return drawn.some(({ object }) => object.kind === 'InstanceSet')
     ? drawn.filter(({ object }) => object.kind !== 'Profile')
     : drawn;
-}
-
-export function isRebuildBlocked({ status }: Instance): boolean {
-  return findCondition(status, 'Prepared')?.reason === 'ProtectedFromDeletion';
 }
 
 function drawSettings(random: Random, round: number): object {
@@ -97,7 +86,6 @@ function drawForInstance(
     change({ running: spec.running === false }),
     change({ placement: { member: random.pick(memberNames) } }),
     change({ placement: { member: random.pick(memberNames) }, ...drawSettings(random, round) }),
-    change({ rebuild: String(round) }),
     change({ ephemeral: spec.ephemeral !== true }),
     change({ security: { protectedFromDeletion: spec.security?.protectedFromDeletion !== true } }),
     change({ moveToPool: pool, devices: { root: { type: 'disk', disk: { path: '/', pool } } } }),

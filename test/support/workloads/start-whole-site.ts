@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { cp } from 'node:fs/promises';
+import { mkdtemp } from 'node:fs/promises';
 import path from 'node:path';
 
 import { isTrue } from '../../../src/api/conditions.ts';
@@ -28,7 +29,7 @@ export async function startWholeSite(opened: AsyncDisposableStack) {
     webhookUrl: webhook.url,
     gitUrl: site.server.url,
     dnsPort: dns.address().port,
-    backups: path.join(site.daemons.root, 'backups'),
+    backups: await mkdtemp(path.join(site.daemons.root, 'backups-')),
   });
   const repository = await site.addRepository('platform', 'cluster-admin');
   const add = (objects: readonly SiteObject[]) =>

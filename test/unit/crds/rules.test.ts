@@ -48,7 +48,7 @@ const cases: readonly Case[] = [
     before: { spec: { image: 'a' }, ...made },
     after: { spec: { image: 'b' }, ...made },
     refused:
-      'spec.image: the image cannot be changed once the instance is created from it; create a new instance, or rebuild this one with "muster rebuild", an Operation or spec.rebuild',
+      'spec.image: the image cannot be changed once the instance is created from it; create a new instance, or rebuild this one with "muster rebuild" or an Operation',
   },
   {
     kind: 'Instance',

@@ -4,7 +4,7 @@ import type { Instance } from '../../../src/api/generated/instance.ts';
 import type { Member } from '../../../src/api/generated/member.ts';
 import type { Operation } from '../../../src/api/generated/operation.ts';
 import {
-  findPendingDiskRequests,
+  findPendingTransferRestore,
   findDiskReplacingOperation,
 } from '../../../src/api/storage/disk-requests.ts';
 import type { Peer } from '../../../src/consensus/membership/membership.ts';
@@ -72,12 +72,12 @@ describe('daemon: work that was unfinished in the backup of a restored store', (
     );
   });
 
-  it('does not carry out a request in the spec, and fails its Operation', () => {
-    const spec = { image: 'a', rebuild: 'once', restore: { snapshot: 'good' } };
+  it('does not carry out the restore of a Transfer, and fails its Operation', () => {
+    const spec = { image: 'a', restore: { snapshot: 'web.transfer-a' } };
     const target = restore('instances', buildInstance('web', { spec, status: { imageDigest: 'sha256:1' } }));
-    assert.deepEqual([findPendingDiskRequests(target), target.spec], [{}, spec]);
+    assert.deepEqual([findPendingTransferRestore(target), target.spec], [undefined, spec]);
     const volume = restore('storagevolumes', { spec: { restore: spec.restore }, status: { path: '/v' } });
-    assert.deepEqual(findPendingDiskRequests(volume as never), {});
+    assert.equal(findPendingTransferRestore(volume as never), undefined);
     assert.equal(
       restore('operations', build({ request: 'once' })).status?.outcome?.reason,
       'ClusterRestored',

@@ -118,9 +118,9 @@ describe('operations/plan-operation', () => {
       'end DiskChanged',
     ],
     [
-      'gives way to the spec',
+      'gives way to a Transfer',
       buildOperation(rebuild),
-      build(undefined, { spec: { rebuild: 'x' } }),
+      build(undefined, { spec: { restore: { snapshot: 'web.transfer-a' } } }),
       'end RequestPending',
     ],
     [
@@ -160,12 +160,6 @@ describe('operations/plan-operation', () => {
       'handOver',
     ],
     [
-      'keeps the image for a rebuild in the spec',
-      buildOperation(rebuild, ending),
-      build({ ...rebuild, image: 'a', formerImage: 'b' }, { spec: { rebuild: 'x' } }),
-      'handOver',
-    ],
-    [
       'does not time out while the disk is being replaced',
       buildOperation({ ...rebuild, timeoutSeconds: 1 }),
       build({ ...rebuild, phase: 'Started' }),
@@ -184,10 +178,10 @@ describe('operations/plan-operation', () => {
       'end Succeeded',
     ],
     [
-      'ends when its spec field is removed',
+      'fails if an earlier release has created it for a spec field',
       buildOperation({ ...rebuild, request: 'x' }),
       build(),
-      'end Cancelled',
+      'end Removed',
     ],
     [
       'does not create a copy twice',

@@ -363,14 +363,14 @@ describe('checkSpace', () => {
   it('accepts new disks that fit, and stages them one at a time', () => assert.doesNotThrow(check({}, 2)));
   it('adds up the disks of a pool', () =>
     assert.throws(check({ to: { pool: 'small' } }, 9), /in pool small on a: 2\S* ?GiB needed/));
-  it('counts the space of trash items as available, but not that of orphaned instances', () => {
-    const [stray, item] = (['Stray', 'Deleted'] as const).map((reason) => ({
-      ...buildTrashItem(reason, { reason, pool: 'small', member: 'a' }),
+  it('takes only the space of the trash items that a set has discarded', () => {
+    const [stray, deleted, item] = (['Stray', 'Deleted', 'ReplicaDeleted'] as const).map((reason) => ({
+      ...buildTrashItem(reason, { reason, pool: 'small', member: 'a', erasedBy: 'system:controller:a' }),
       status: { usedBytes: 9 * gibibyte },
     }));
-    assert(stray && item);
-    assert.deepEqual(check({ to: { pool: 'small' } }, 9, [stray, item])(), [item]);
-    assert.throws(check({ to: { pool: 'small' } }, 9, [stray]), /not enough space/);
+    assert(stray && deleted && item);
+    assert.deepEqual(check({ to: { pool: 'small' } }, 9, [stray, deleted, item])(), [item]);
+    assert.throws(check({ to: { pool: 'small' } }, 9, [stray, deleted]), /not enough space.*trash purge/);
   });
   it('refuses a disk that cannot be staged', () =>
     assert.throws(check({}, 1), /for staging in the data directory on a/));

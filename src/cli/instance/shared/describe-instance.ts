@@ -10,7 +10,6 @@ import { findDeferredChangeMessage, classifyProgress } from '../../../api/instan
 import type { DiskSpace } from '../../../api/storage/disk-space.ts';
 import { sanitizeLine } from '../../../base/sanitize-line.ts';
 import { describeVolumes } from './attached-volumes.ts';
-import { findPendingDiskRequests } from '../../../api/storage/disk-requests.ts';
 
 /** Shows the fields of `lxc info` in the same order, and what the instance is waiting for, if anything. */
 export function describeInstance(instance: Instance, expanded: ExpandedInstance, space?: DiskSpace): string {
@@ -35,13 +34,6 @@ export function describeInstance(instance: Instance, expanded: ExpandedInstance,
     ...Object.entries(expanded.resources).map(([name, value]) => ['Limit', `${name} ${value}`] as const),
     ['Disk', space && `${humanizeBytes(space.usedBytes)} of ${humanizeBytes(space.sizeBytes)} used`],
     ...describeVolumes(expanded).map((volume) => ['Volume', volume] as const),
-    ...Object.keys(findPendingDiskRequests(instance)).map(
-      (desired) =>
-        [
-          'Due',
-          `a ${desired} will replace its disk, unless spec.${desired} is removed before it begins`,
-        ] as const,
-    ),
     ['Operation', status?.operation?.name],
     ['Changed', findDeferredChangeMessage(instance)],
     ...describeHealing(instance),

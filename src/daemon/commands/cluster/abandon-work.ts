@@ -12,7 +12,7 @@ import { healableCondition } from '../../../api/healing/run-lease.ts';
 import { findPromotedStandbyCopy, standbyFreshCondition } from '../../../api/healing/standby.ts';
 import { survivableCondition } from '../../../api/healing/survivable.ts';
 import { abandonedReasons } from '../../../api/operation.ts';
-import { findPendingDiskRequests } from '../../../api/storage/disk-requests.ts';
+import { findPendingTransferRestore } from '../../../api/storage/disk-requests.ts';
 import type { WriteOperation } from '../../../consensus/store/store.ts';
 import type { PlanObjectRewrites } from './create-object-rewriter.ts';
 
@@ -78,15 +78,14 @@ function forgetStandbyCopy(instance: Instance): Instance {
   return { ...instance, status: { ...instance.status, conditions, standby: undefined } };
 }
 
-/** Marks `spec.rebuild` and `spec.restore` as done instead of removing them, because a manifest would set them again. */
+/** Marks a Transfer's `spec.restore` as done, and drops the request of an Operation. */
 function withdrawRequests<T extends Instance | StorageVolume>(target: T): T {
   const { imageDigest, path }: { imageDigest?: string | undefined; path?: string | undefined } =
     target.status ?? {};
   const hasDisk = (imageDigest ?? path) !== undefined;
   // Keep the requests of an object with `spec.hold`, because the Transfer that holds it waits for them.
-  const { rebuild, restore } =
-    hasDisk && target.spec.hold === undefined ? findPendingDiskRequests(target) : {};
-  if ((rebuild ?? restore ?? target.status?.operation) === undefined) return target;
-  const done = { ...(rebuild !== undefined && { rebuilt: rebuild }), ...(restore && { restored: restore }) };
+  const restore = hasDisk && target.spec.hold === undefined ? findPendingTransferRestore(target) : undefined;
+  if ((restore ?? target.status?.operation) === undefined) return target;
+  const done = restore && { restored: restore };
   return { ...target, status: { ...target.status, ...done, operation: undefined } };
 }

@@ -45,7 +45,7 @@ export interface InstanceDisksDeps {
   /** Whether the volume belongs to a TrashItem. */
   readonly isInTrash?: (volume: string, pool: string) => boolean;
   /** Frees space in the pool for a disk that did not fit. Returns false if it cannot. */
-  readonly reclaim?: (pool: string, volume: string, need: SpaceNeed, signal: AbortSignal) => Promise<boolean>;
+  readonly reclaim?: (pool: string, need: SpaceNeed, signal: AbortSignal) => Promise<boolean>;
   readonly readSpace?: InstanceDisks['readSpace'];
   /** Whether an Image has this digest. */
   readonly isImageKnown?: (digest: string) => boolean;
@@ -188,14 +188,13 @@ export function createInstanceDisks({
   /** Repeats work that finds the pool full, for as long as the trash gives up space. */
   async function withSpace(
     place: LocatedPool,
-    disk: { readonly volume: string; readonly sizeBytes?: number | undefined },
+    disk: { readonly sizeBytes?: number | undefined },
     signal: AbortSignal,
     work: () => Promise<void>,
   ): Promise<void> {
     await work().catch(async (error: unknown) => {
       const need = findSpaceNeed(place, error, disk.sizeBytes);
-      if (need === undefined || (await reclaim?.(place.pool.name, disk.volume, need, signal)) !== true)
-        throw error;
+      if (need === undefined || (await reclaim?.(place.pool.name, need, signal)) !== true) throw error;
       await withSpace(place, disk, signal, work);
     });
   }
@@ -254,13 +253,13 @@ export function createInstanceDisks({
         const origin = await findOrigin(pool, from);
         if (origin.kind === 'remote') {
           if ((await find(pool, volume, signal)) === undefined)
-            await withSpace(place, { ...shape, volume }, signal, () =>
+            await withSpace(place, shape, signal, () =>
               copyFromRemoteSnapshot(place, { ...shape, volume, open: origin.open }, signal, report),
             );
           return;
         }
         const wanted = { name: volume, from: origin, ...shape };
-        await withSpace(place, { ...shape, volume }, signal, () =>
+        await withSpace(place, shape, signal, () =>
           createWhole(wanted, (one) =>
             place.driver.apply(place.pool, { action: 'createVolume', volume: one }, signal, report),
           ),
@@ -342,10 +341,7 @@ export function createInstanceDisks({
       return jobs.ensure({ on: step.volume, ...request }, async (report, signal) => {
         const place = await requirePlace(pool);
         const work = (): Promise<void> => place.driver.apply(place.pool, step, signal, report);
-        await around(
-          isReplacement ? () => withSpace(place, { volume: step.volume, sizeBytes }, signal, work) : work,
-          signal,
-        );
+        await around(isReplacement ? () => withSpace(place, { sizeBytes }, signal, work) : work, signal);
         await after?.();
       });
     },

@@ -1,7 +1,7 @@
 import { ignoreReasons } from '../../../api/api-error.ts';
 import { isMemberIn, memberStateOf } from '../../../api/cluster/member-state.ts';
 import { findNameProblem } from '../../../api/cluster/member-name.ts';
-import { listImagesOnlyOn, listVolumesOnlyOn } from '../../../api/cluster/only-on-member.ts';
+import { listImagesOnlyOn, listTrashOnlyOn, listVolumesOnlyOn } from '../../../api/cluster/only-on-member.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { memberSettings } from '../../../api/defaults.ts';
 import type { Member, MemberEvacuation } from '../../../api/generated/member.ts';
@@ -12,6 +12,7 @@ import {
   members,
   storagePools,
   storageVolumes,
+  trashItems,
 } from '../../../api/generated/resources.ts';
 import { forceRemovalAnnotation, renameAnnotation } from '../../../api/names.ts';
 import { keyOf } from '../../../api/resource.ts';
@@ -160,6 +161,10 @@ async function requireEmpty(call: Call, name: string): Promise<void> {
       await listObjects(call, storagePools),
     ),
     images: listImagesOnlyOn(name, await listObjects(call, images)),
+    'disks in the trash, which "muster trash purge" erases': listTrashOnlyOn(
+      name,
+      await listObjects(call, trashItems),
+    ),
   };
   for (const [what, names] of Object.entries(held))
     if (names.length > 0)

@@ -17,7 +17,13 @@ function check(
   const image = { apiVersion: '', kind: '', metadata: { name: 'os' }, spec: { source: {} }, status };
   return findUnmetRequirement(
     image,
-    { spec: { ...(rebuild && { rebuild }) }, status: { imageDigest } },
+    {
+      spec: {},
+      status: {
+        imageDigest,
+        ...(rebuild && { operation: { name: 'o', uid: 'o', action: 'Rebuild', diskID: rebuild } }),
+      },
+    },
     { ...(isMachine && { isMachine }), security },
     cgroup,
   );

@@ -52,7 +52,7 @@ const calls: Readonly<Record<string, readonly string[]>> = {
   'hostagent/move/promote-volume.ts': [copy],
   'hostagent/standby/standby-agent.ts': ['a standby copy that is no longer needed'],
   'hostagent/storage/plan.ts': ['the leftovers of an interrupted step', helper],
-  'hostagent/storage/pool-agent.ts': ['a pool is deleted'],
+  'hostagent/storage/pool-agent.ts': ['A deleted pool stays until its last item is gone'],
   'hostagent/instance/disk/recover-disk.ts': [temporary],
   'hostagent/trash/open-content.ts': [temporary],
   'hostagent/trash/stray-items.ts': ['`muster stray adopt`', '`muster stray discard`'],

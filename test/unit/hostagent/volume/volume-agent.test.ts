@@ -69,7 +69,7 @@ describe('hostagent/agents/volume/volume-agent', () => {
 
   it('does not act on a record that a running restore is about to change', async () => {
     const { deps, host, pass, volume } = buildMember('Restoring', {}, made);
-    const restore = { snapshot: 'data.good', request: '1' };
+    const restore = { snapshot: 'data.transfer-a' };
     volume.spec.restore = restore;
     host.isBusy = true;
     Object.assign(deps, { snapshots: { get: () => assert.fail('it would be restored again') } });

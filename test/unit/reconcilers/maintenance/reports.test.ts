@@ -41,6 +41,7 @@ const deps: ReviewDeps = {
     instancesOn: (member) => (member === 'a' ? ['default/web'] : []),
     volumesOnlyOn: () => [],
     cephPartsOn: () => [],
+    trashOnlyOn: () => [],
     imagesOnlyOn: (member) => (member === 'a' ? ['default/debian'] : []),
     countMembers: () => 3,
     countOtherVoters: (member) => ({ all: 2, online: member === 'c' ? 1 : 2 }),

@@ -37,6 +37,12 @@ describe('reconcilers/member/removal', () => {
       removed: [],
     },
     {
+      name: 'keeps a member whose trash has a disk',
+      trash: ['d/web-1'],
+      want: 'blocked: HasTrash: it will leave when its trash items have expired or are purged: d/web-1',
+      removed: [],
+    },
+    {
       name: 'keeps the only holder of an image',
       images: ['d/busybox'],
       want: 'blocked: HasImages: no other member has the images d/busybox',
@@ -102,6 +108,7 @@ describe('reconcilers/member/removal', () => {
     members = 3,
     force,
     compromised,
+    trash = [],
     want,
     ...given
   } of cases) {
@@ -114,6 +121,7 @@ describe('reconcilers/member/removal', () => {
       };
       const outcome = await runStep(memberRemovalStep, buildMember('a', { annotations }), {
         instancesOn: () => instances,
+        trashOnlyOn: () => trash,
         imagesOnlyOn: () => images,
         volumesOnlyOn: () => volumes,
         ...noCeph,
@@ -145,6 +153,7 @@ describe('reconcilers/member/removal', () => {
       buildMember('a', { annotations: { 'muster.dev/force-removal': 'true' } }),
       {
         instancesOn: () => instances,
+        trashOnlyOn: () => [],
         imagesOnlyOn: () => [],
         volumesOnlyOn: () => [],
         ...noCeph,
