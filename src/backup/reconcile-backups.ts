@@ -130,12 +130,12 @@ async function findProblem(
   signal: AbortSignal,
 ): Promise<ScheduleProblem | undefined> {
   const checks = {
-    KeyMissing: () => readScheduleKeys(deps, schedule, signal),
     // A directory is looked at only while it is new, so that a disk that sleeps between runs is not woken.
     DestinationMissing: async () =>
       isBucket(schedule.spec.to) ||
       schedule.status?.markedDestination === identifyDestination(schedule) ||
       ensureMark(schedule, await openScheduleStore(deps, schedule, signal), signal),
+    KeyMissing: () => readScheduleKeys(deps, schedule, signal),
   };
   for (const [reason, check] of Object.entries(checks)) {
     try {

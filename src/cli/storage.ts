@@ -142,7 +142,7 @@ export async function deletePool(connection: ClusterConnection, name: string): P
   const [item] = selectKeptItems(trash?.items ?? [], name);
   if (item !== undefined)
     throw new UsageError(
-      `storage pool "${name}" has disks in the trash, such as ${keyOf(item)}; wait for their expiry, or run "muster trash purge"`,
+      `storage pool "${name}" has disks in the trash, such as ${keyOf(item)}; wait for their expiry, or run "muster trash purge ${item.metadata.name} -n ${item.metadata.namespace ?? ''}"`,
     );
   await deleteObjects(connection, storagePools, [await getPool(connection, name)], {
     done: `Storage pool ${name} deleted`,

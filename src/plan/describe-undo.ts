@@ -1,5 +1,5 @@
 import { formatTimestamp } from '../api/formats/timestamp.ts';
-import { clusters, instances, storageVolumes } from '../api/generated/resources.ts';
+import { clusters, instances, operations, storageVolumes } from '../api/generated/resources.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { clusterName } from '../api/names.ts';
 import { isDiskMissing } from '../api/storage/describe-unusable-disk.ts';
@@ -13,15 +13,18 @@ export function describeUndo(
   view: StoreView,
   object: KubernetesObject,
   nowMs: number,
+  cause: KubernetesObject | undefined,
 ): string {
   const hours = readRetentionHours(view.get(clusters, { name: clusterName }));
   const disk = object as Disk; // only these kinds have disks
   // The deletion itself records `purge`, so the object as it was before lacks that.
   const marked = view.get<Disk>(isVolume(disk) ? storageVolumes : instances, disk.metadata);
+  const operation = view.get(operations, { ...disk.metadata, name: marked?.status?.operation?.name ?? '' });
   if (
     hours === 0 ||
     isDiskMissing(disk) ||
-    valueAt(disk, ['spec', 'ephemeral']) === true ||
+    valueAt(marked ?? disk, ['spec', 'ephemeral']) === true ||
+    valueAt(operation ?? cause, ['spec', 'purge']) === true ||
     marked?.status?.deletion?.purge === true
   )
     return '';

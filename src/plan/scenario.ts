@@ -91,7 +91,7 @@ export class Scenario {
 
   /** Records the erasure of a disk, and the deadline for restoring it from the trash. */
   noteErasure(object: KubernetesObject, message: string, cause?: KubernetesObject): void {
-    const undo = describeUndo(this.before, this.viewAfter(), object, this.#nowMs);
+    const undo = describeUndo(this.before, this.viewAfter(), object, this.#nowMs, cause);
     // The set as it was before counts, so that one commit cannot both declare the disks disposable and erase them.
     const owner = object.kind === instances.kind ? findOwningSet(object as Instance) : undefined; // its kind was checked
     const set = owner && this.before.get(instanceSets, { ...object.metadata, name: owner.name });

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StatusCause } from '../../api/api-error.ts';
-import { includesVolumeSnapshots } from '../../api/capture/with-volumes.ts';
+import { includesVolumeSnapshots, listCapturedVolumes } from '../../api/capture/with-volumes.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import type { Operation, OperationSpec } from '../../api/generated/operation.ts';
 import { images, operations, snapshots, storagePools } from '../../api/generated/resources.ts';
@@ -18,7 +18,7 @@ import { fieldCause, invalidObject } from '../schema/field-cause.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
 import { checkRestore, listRestoreRights } from './restore-operation.ts';
 import { viewStore, type StoreView } from './store-view.ts';
-import { listOwnVolumes } from './volume-writers.ts';
+import { findOtherWriter, listOwnVolumes } from './volume-writers.ts';
 import { checkRestoredSettings } from './restored-settings.ts';
 
 /** The spec fields that each action accepts. Any other field would be ignored, so it is rejected. */
@@ -107,19 +107,39 @@ function withDefaults(
   return isWhole ? { withVolumes: true, ...spec } : spec;
 }
 
-/** The old root disk would be beside today's volume, which no database survives. */
+/** Without a choice, a snapshot must bring back exactly the instance: no database survives disks from two times. */
 function checkOmittedVolumes(
-  operation: Operation,
+  { metadata, spec }: Operation,
   target: Instance | StorageVolume | undefined,
-  deps: WriteDeps,
+  { store }: WriteDeps,
 ): readonly StatusCause[] {
-  const { action, snapshot, withVolumes } = operation.spec;
-  const isAtRisk =
-    ['Copy', 'Restore'].includes(action) && snapshot !== undefined && withVolumes === undefined;
-  const volume = isAtRisk && !hasVolumeSnapshots(operation, deps) ? findOwnVolume(target, deps) : undefined;
-  if (volume === undefined) return [];
-  const problem = `snapshot ${snapshot} lacks volume ${volume}; set this to false (--without-volumes) to take only the root disk`;
-  return [fieldCause.required('spec.withVolumes', problem)];
+  const { action, snapshot: name, withVolumes } = spec;
+  if (!['Copy', 'Restore'].includes(action) || name === undefined || withVolumes !== undefined) return [];
+  if (target?.kind !== 'Instance') return [];
+  const instance = target as Instance; // its kind was checked
+  const snapshot = viewStore(store).get(snapshots, { ...metadata, name });
+  // Its volumes are known only once it is taken.
+  if (includesVolumeSnapshots(snapshot) && snapshot?.status?.takenAt === undefined) return [];
+  const captured = listCapturedVolumes(snapshot).map((part) => part.name);
+  const require = (problem: string) => [
+    fieldCause.required('spec.withVolumes', `snapshot ${name} ${problem}`),
+  ];
+  const choices =
+    'true (--with-volumes) to take the volumes that it has, or to false (--without-volumes) to take only the root disk';
+  const lacking = listOwnVolumes(store, instance).find((volume) => !captured.includes(volume));
+  if (lacking !== undefined) {
+    const advice =
+      captured.length > 0 && action === 'Restore'
+        ? choices
+        : 'false (--without-volumes) to take only the root disk';
+    return require(`lacks volume ${lacking}; set this to ${advice}`);
+  }
+  for (const volume of action === 'Restore' ? captured : []) {
+    const other = findOtherWriter(store, instance, volume);
+    if (other !== undefined)
+      return require(`has volume ${volume}, which instance ${other} writes to; set this to ${choices}`);
+  }
+  return [];
 }
 
 function hasVolumeSnapshots({ metadata, spec }: Operation, { store }: WriteDeps): boolean {

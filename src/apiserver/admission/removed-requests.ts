@@ -28,7 +28,7 @@ export const admitRemovedRequests: AdmissionRule = (request) => {
     const path = [...spec, field];
     const value = valueAt(object, path);
     if (value === undefined) continue;
-    const advice = `it no longer has an effect; remove it, and run "muster ${field}" or create an Operation with the action ${action}`;
+    const advice = `it no longer has an effect; remove it, and run "muster ${kind.prefix === prefixOf(storageVolumes) ? 'volume ' : ''}${field}" or create an Operation with the action ${action}`;
     if (!isDeepStrictEqual(value, valueAt(stored, path)))
       causes.push(fieldCause.forbidden(path.join('.'), advice));
     else if (declaredBy !== undefined) exchange?.warnings.add(`${path.join('.')}: ${advice}`);

@@ -1,6 +1,9 @@
 import { findRenameLoss } from '../../api/instance/build-renamed-instance.ts';
 import { isStopStateful } from '../../api/placement/evacuation.ts';
 import type { Instance } from '../../api/generated/instance.ts';
+import { instances, profiles } from '../../api/generated/resources.ts';
+import { keepCloudInitId } from '../../api/instance/cloud-init-id.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { controllersGroup } from '../../api/names.ts';
 import { isRenamedFrom } from '../../api/placement/is-renamed-from.ts';
 import { memoize } from '../../base/memoize.ts';
@@ -12,6 +15,7 @@ import type { Quota, Quotas } from '../quota/quotas.ts';
 import { forbiddenWrite } from '../registry/refusals.ts';
 import { decodeStoredJson } from '../schema/decode-json.ts';
 import type { AdmissionRequest, AdmissionRule, WriteDeps } from './admission-rule.ts';
+import { viewStore } from './store-view.ts';
 import { isProtectedFromDeletion } from './protection.ts';
 
 /**
@@ -20,7 +24,7 @@ import { isProtectedFromDeletion } from './protection.ts';
  */
 export const admitRename: AdmissionRule = (request, deps) => {
   if (request.kind.prefix !== instancePrefix) return undefined;
-  if (request.operation === 'create') checkHeir(request, deps);
+  if (request.operation === 'create') return admitHeir(request, deps);
   if (request.subresource === 'status') checkPromise(request, deps);
   if (request.operation === 'delete' && !isCluster(request)) checkFormer(request, deps);
   return undefined;
@@ -31,9 +35,13 @@ function isCluster({ user }: AdmissionRequest): boolean {
   return user.groups.includes(controllersGroup) || user.name === 'system:apiserver';
 }
 
-function checkHeir({ kind, object, place, user }: AdmissionRequest, deps: WriteDeps): void {
-  const name = (object as unknown as Instance).spec.renamedFrom; // validated before admission
-  if (name === undefined) return;
+function admitHeir(
+  { kind, object, place, user }: AdmissionRequest,
+  deps: WriteDeps,
+): ReturnType<AdmissionRule> {
+  const heir = object as unknown as Instance; // validated before admission
+  const name = heir.spec.renamedFrom;
+  if (name === undefined) return undefined;
   const { namespace = '' } = place;
   requirePermission(deps.authorizer, user, {
     verb: 'delete',
@@ -42,9 +50,18 @@ function checkHeir({ kind, object, place, user }: AdmissionRequest, deps: WriteD
     namespace,
     name,
   });
-  const former = deps.store.get(`${instancePrefix}${namespace}/${name}`);
-  const problem = former && findObstacle(decode(former), deps);
+  const view = viewStore(deps.store);
+  const former = view.get(instances, { namespace, name });
+  if (former === undefined) return undefined;
+  const problem = findObstacle(former, deps);
   if (problem !== undefined) throw forbiddenWrite(kind, place.name, problem);
+  const { cloudInit } = expandWithExistingProfiles(former, (one) =>
+    view.get(profiles, { namespace, name: one }),
+  );
+  const kept = keepCloudInitId(former, cloudInit);
+  if (Object.keys(kept).length === 0) return undefined;
+  const annotations = { ...heir.metadata.annotations, ...kept };
+  return { object: { ...object, metadata: { ...heir.metadata, annotations } } };
 }
 
 /**

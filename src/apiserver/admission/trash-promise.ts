@@ -24,7 +24,7 @@ export function findTrashShortage(view: StoreView, disk: Disk): string | undefin
   const isShort = findPoolMemberStatus(view, pool, disk.status?.member)?.shortOfSpace === true;
   if (!isShort || isDiskMissing(disk) || isDisposable(view, disk)) return undefined;
   if (readRetentionHours(view.get(clusters, { name: clusterName })) === 0) return undefined;
-  return `pool ${pool} is short of space, so the trash cannot keep the disk of ${disk.metadata.name}; free space, or erase it for good with --purge`;
+  return `pool ${pool} is short of space, so the trash cannot keep the disk of ${disk.metadata.name}; free space, or erase it for good with muster and --purge`;
 }
 
 /** Skipping the trash takes the permission to empty it. */

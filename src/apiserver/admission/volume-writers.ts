@@ -64,6 +64,16 @@ export function listOwnVolumes(store: StoreReader, { metadata, spec }: Instance)
   });
 }
 
+/** Returns another instance that writes to the volume. */
+export function findOtherWriter(
+  store: StoreReader,
+  { metadata }: Instance,
+  volume: string,
+): string | undefined {
+  const scope: Scope = { store, view: viewStore(store), namespace: metadata.namespace ?? '' };
+  return readWriters(scope, volume).find((name) => name !== metadata.name);
+}
+
 /** The source of a Transfer or an adoption has accepted these writers. */
 function isDecidedElsewhere({ object, user }: AdmissionRequest): boolean {
   const isAdopted = valueAt(object, ['spec', 'from', 'kind']) === 'Adoption';
@@ -74,7 +84,7 @@ function isDecidedElsewhere({ object, user }: AdmissionRequest): boolean {
 
 /** LXD shares a file system among all instances that attach it. The volume's controller then records that. */
 function isLxdAttachment({ options }: AdmissionRequest, { spec }: StorageVolume): boolean {
-  return options?.['fieldManager'] === lxdManager && spec.contentType !== 'block';
+  return options?.['fieldManager'] === lxdManager && spec.contentType !== 'block' && spec.shared !== false;
 }
 
 function checkVolume(request: AdmissionRequest, scope: Scope): void {
@@ -90,7 +100,9 @@ function listAddedVolumes({ object, stored }: AdmissionRequest, scope: Scope): r
   const [former = [], wanted = []] = [stored, object].map(
     (one) => one && listWrittenVolumes((one as unknown as Instance).spec, profilesOf(scope)), // validated before admission
   );
-  return wanted.filter((name) => !former.includes(name));
+  // Without `renamedFrom`, the former name is a writer again.
+  const [was, is] = [stored, object].map((one) => valueAt(one, ['spec', 'renamedFrom']));
+  return wanted.filter((name) => was !== is || !former.includes(name));
 }
 
 /** Removing a device can uncover that of an earlier profile, so the volumes of all profiles count. */

@@ -50,6 +50,8 @@ const recheckMs = 60 * 60_000;
 /** Unlike a bucket, a directory is not billed by the request. */
 const directoryRecheckMs = 5 * 60_000;
 const retryMs = 5 * 60_000;
+/** How often a directory is listed while its newest backup is missing. */
+const remountMs = 15_000;
 
 /** Keeps the RestorePoints of this member's schedules equal to the backups at their destinations, until the signal aborts. */
 export async function reconcilePoints(deps: PointDeps, signal: AbortSignal): Promise<void> {
@@ -117,8 +119,11 @@ async function reconcile(
   signal.throwIfAborted();
   await reportDestination(deps, schedule, result, signal);
   const failure = typeof result === 'string' ? result : result.failures[0];
+  const isDirectory = !isBucket(schedule.spec.to);
+  const { id } = schedule.status?.lastComplete ?? {};
+  const isAway = isDirectory && id !== undefined && (typeof result === 'string' || !result.ids.has(id));
   if (failure === undefined)
-    return { recheckMs: isBucket(schedule.spec.to) ? recheckMs : directoryRecheckMs };
+    return { recheckMs: isAway ? remountMs : isDirectory ? directoryRecheckMs : recheckMs };
   // No Event is recorded before the schedule's first run, because the destination need not exist yet.
   if (schedule.status?.lastRun !== undefined)
     events.record(
@@ -127,7 +132,7 @@ async function reconcile(
       'ListingFailed',
       sanitizeAndTruncateLine(`cannot update the restore points: ${failure}`, 1_000),
     );
-  return { recheckMs: retryMs };
+  return { recheckMs: isAway ? remountMs : retryMs };
 }
 
 async function reportDestination(

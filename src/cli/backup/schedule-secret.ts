@@ -15,13 +15,14 @@ export function nameScheduleSecret(schedule: string): string {
 export async function requireNoOtherKey(
   { clusterApi, signal }: ClusterConnection,
   name: string,
-  keyText: string,
+  keyText: string | undefined,
 ): Promise<void> {
   const secret = await clusterApi.get(secrets, { namespace: systemNamespace, name }, signal);
   const stored = await parseKey(decodeSecretText(secret?.data?.['key']), name).catch(() => undefined);
-  if (stored !== undefined && stored.identity !== (await parseKey(keyText, name)).identity)
+  const given = keyText === undefined ? undefined : await parseKey(keyText, name);
+  if (stored !== undefined && stored.identity !== given?.identity)
     throw new UsageError(
-      `Secret ${name} in ${systemNamespace} has another key, which earlier backups may need; pass that key with --key-file, or keep a copy of it and edit the Secret`,
+      `Secret ${name} in ${systemNamespace} has another key, which earlier backups may need; pass that key with --key-file, or put a new key above it in the Secret`,
     );
 }
 

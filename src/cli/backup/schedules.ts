@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { ignoreReasons } from '../../api/api-error.ts';
 import { namespaces, secrets } from '../../api/builtin.ts';
 import { describeLockPeriod } from '../../api/cluster/backup.ts';
+import { findCondition } from '../../api/conditions.ts';
 import type { BackupSchedule } from '../../api/generated/backup-schedule.ts';
 import { backupSchedules, members } from '../../api/generated/resources.ts';
 import { isMemberOffline } from '../../api/healing/is-member-offline.ts';
@@ -25,6 +27,8 @@ import { UsageError } from '../../base/usage-error.ts';
 import { deleteObjects } from '../shared/delete-object.ts';
 import { chooseDefaultKeyFile, provideKey, requireOutside, type KeyFlags } from './key-file.ts';
 import { nameScheduleSecret, requireNoOtherKey, storeInScheduleSecret } from './schedule-secret.ts';
+
+const checkMs = 10_000;
 
 type CreateFlags = KeyFlags & Pick<BackupSchedule['spec'], 'member'> & SettingFlags;
 
@@ -86,11 +90,23 @@ export async function createSchedule(
     console.error(`AWS_SESSION_TOKEN expires: keep Secret ${secretName} in ${systemNamespace} up to date`);
   const stringData = { ...access, ...(key !== undefined && { key }) };
   if (Object.keys(stringData).length > 0) await storeInScheduleSecret(connection, created, stringData);
+  if (!isBucket(to)) await requireDestination(connection, name);
   if (!isEncrypted) warnOfExposure(to);
   if (writer === quiet && typeof flags.lockDays === 'number')
     console.error(`Warning: ${describeLockPeriod(flags.lockDays)}`);
   if (!flags.schedule) console.error('Without --schedule, it runs only on request.');
   console.error(`Schedule ${name} created; "muster backup run ${name}" runs it now`);
+}
+
+/** Only the member can see the directory. One that does not answer in time reports it in the schedule's status later. */
+async function requireDestination({ clusterApi, signal }: ClusterConnection, name: string): Promise<void> {
+  const bounded = { clusterApi, signal: AbortSignal.any([signal, AbortSignal.timeout(checkMs)]) };
+  const ready = await watchUntil(bounded, backupSchedules, { name }, (seen) =>
+    findCondition(seen?.status, 'Ready'),
+  ).catch(() => undefined);
+  if (ready?.reason !== 'DestinationMissing') return;
+  await clusterApi.delete(backupSchedules, { name }, {}, signal);
+  throw new Error(`${ready.message}; no schedule was created`);
 }
 
 export async function changeSchedule(
@@ -144,10 +160,11 @@ async function provideScheduleKey(
   const directory = isBucket(spec.to) ? undefined : spec.to;
   const file = given ?? (await chooseDefaultKeyFile(`${secretName}.key`, directory));
   if (directory !== undefined) await requireOutside(file, directory);
-  const key = await provideKey(file);
+  // A file that exists may be a pipe, which can be read only once.
+  const existing = existsSync(file) ? await provideKey(file) : undefined;
   for (const name of new Set([secretName, spec.keySecretName ?? secretName]))
-    await requireNoOtherKey(connection, name, key);
-  return key;
+    await requireNoOtherKey(connection, name, existing);
+  return existing ?? provideKey(file);
 }
 
 function warnOfExposure(to: string): void {

@@ -76,23 +76,14 @@ export async function restoreSnapshot(
   connection: ClusterConnection,
   name: string,
   snapshot: string,
-  {
-    purge,
-    withSettings,
-    withoutVolumes,
-  }: Partial<Record<'purge' | 'withoutVolumes' | 'withSettings', boolean>>,
+  flags: VolumeFlags & { readonly purge?: boolean; readonly withSettings?: boolean },
 ): Promise<void> {
   const instance = await getInstance(connection, name);
   const found = await getSnapshot(connection, instance, snapshot);
   if (!isTrue(found.status, 'Ready')) throw new Error(`${name}/${snapshot}: ${explainSnapshot(found)}`);
   warnOfInconsistency(found);
-  const withVolumes = withoutVolumes === true ? false : includesVolumeSnapshots(found) || undefined;
-  await reportVolumes(
-    connection,
-    instance,
-    'is not restored; use "muster volume restore" for it',
-    withVolumes ? found : undefined,
-  );
+  const { purge, withSettings } = flags;
+  const withVolumes = readVolumeFlags(flags);
   await runOperation(connection, instance, {
     action: 'Restore',
     snapshot: found.metadata.name,
@@ -100,7 +91,14 @@ export async function restoreSnapshot(
     withSettings,
     withVolumes,
   });
-  if (withVolumes === true)
+  const isWhole = withVolumes !== false && includesVolumeSnapshots(found);
+  await reportVolumes(
+    connection,
+    instance,
+    'is not restored; use "muster volume restore" for it',
+    isWhole ? found : undefined,
+  );
+  if (isWhole)
     await waitForInstance(connection, instance, { evaluate: classifyProgress, done: 'is restored' });
   console.error(`Instance ${name} restored from snapshot ${name}/${shortNameOf(found)}`);
 }

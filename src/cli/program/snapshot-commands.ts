@@ -33,6 +33,7 @@ export function addSnapshotCommands(program: Command): void {
   )
     .option('--purge', 'erase the present disk at once, instead of keeping it in the trash')
     .option('--with-settings', 'also restore the settings that the instance had then')
+    .option('--with-volumes', "restore the snapshot's volumes even if others write to them, or it lacks one")
     .option('--without-volumes', 'restore only the root disk, and leave its volumes as they are')
     .action(lazyClusterAction(async () => (await load()).restoreSnapshot, instanceCommandMs));
   program

@@ -10,6 +10,7 @@ import {
   replicatedAtAnnotation,
   standbySinceAnnotation,
 } from '../../api/link/replica.ts';
+import { withReadOnlyVolumes } from '../../api/storage/volume-writers.ts';
 import { deriveInstanceCopySpec, deriveVolumeCopySpec } from '../../reconcilers/transfer/derive-copy-spec.ts';
 import {
   isReportedStopped,
@@ -19,6 +20,8 @@ import {
 } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { namePassSnapshot, readPassCapture } from './snapshot-source-disks.ts';
 import {
+  isBesideOriginal,
+  readKeptIdentity,
   listDiskCopyPairs,
   requireCopy,
   requireSourceObject,
@@ -93,6 +96,7 @@ async function describeCopy(
       ...existing.metadata.annotations,
       ...annotations,
       ...ofSet.annotations,
+      ...(await readKeptIdentity(context, original)),
       ...(spec.mode === 'Move'
         ? buildIdentityAnnotation(existing.metadata.name, original.metadata)
         : { [replicaOfAnnotation]: pair.original.uid }),
@@ -112,11 +116,14 @@ async function describeCopy(
     }; // the original and its copy are of the same kind
   const carried = deriveInstanceCopySpec(original as Instance, { existing }, await target.readProfiles()); // same kind as its copy
   const isTwin = spec.mode !== 'Move' && spec.mode !== 'Replicate';
+  const own = isBesideOriginal(context)
+    ? withReadOnlyVolumes(carried, await target.readProfiles(), () => true).spec
+    : carried;
   return {
     ...existing,
     metadata,
     spec: {
-      ...dropConflictingAddresses(context, carried),
+      ...dropConflictingAddresses(context, own),
       ...desired,
       ...(isTwin ? { running: false } : {}),
     },

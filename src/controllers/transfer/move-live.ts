@@ -6,6 +6,7 @@ import {
   type LiveTransferReport,
   type LiveTransferRequest,
 } from '../../api/link/live-transfer.ts';
+import { withReadOnlyVolumes } from '../../api/storage/volume-writers.ts';
 import { deriveInstanceCopySpec, type Destination } from '../../reconcilers/transfer/derive-copy-spec.ts';
 import {
   isInstance,
@@ -14,6 +15,7 @@ import {
 } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { findLiveMoveBlocker, withHwaddrs } from '../../reconcilers/transfer/live.ts';
 import {
+  isBesideOriginal,
   listDiskCopyPairs,
   requireCopy,
   requireSourceObject,
@@ -70,12 +72,14 @@ async function proceed(
 
 /** Returns the copy's spec, from the original's current one. */
 export async function deriveCopySpec(
-  { spec, source, target }: TransferContext,
+  context: TransferContext,
   original: Instance,
   destination: Destination<Instance>,
 ): Promise<InstanceSpec> {
+  const { spec, source, target } = context;
   const there = await target.readProfiles();
   const carried = deriveInstanceCopySpec(original, destination, there);
+  if (isBesideOriginal(context)) return withReadOnlyVolumes(carried, there, () => true).spec;
   return spec.live === true
     ? withHwaddrs(carried, original, { here: await source.readProfiles(), there })
     : carried;

@@ -13,7 +13,13 @@ import {
   type SourceNamespaceObjects,
 } from '../../reconcilers/transfer/evaluate-plan.ts';
 import { findLiveMoveBlocker } from '../../reconcilers/transfer/live.ts';
-import { listDiskCopyPairs, TransferRefused, type TransferContext, type Phase } from './transfer-context.ts';
+import {
+  isBesideOriginal,
+  listDiskCopyPairs,
+  TransferRefused,
+  type TransferContext,
+  type Phase,
+} from './transfer-context.ts';
 
 const maxVolumes = 100;
 
@@ -75,8 +81,13 @@ async function requireUnmounted(context: TransferContext): Promise<void> {
   }
 }
 
-async function readOriginals({ spec, source }: TransferContext, origin: SourceNamespaceObjects) {
-  const volumes = listIncludedVolumes(spec, origin);
+function listVolumes(context: TransferContext, origin: SourceNamespaceObjects): readonly string[] {
+  return isBesideOriginal(context) ? [] : listIncludedVolumes(context.spec, origin);
+}
+
+async function readOriginals(context: TransferContext, origin: SourceNamespaceObjects) {
+  const { spec, source } = context;
+  const volumes = listVolumes(context, origin);
   if (volumes.length > maxVolumes) refuse(`it has more than ${maxVolumes} volumes`);
   const originals = [];
   for (const disk of [spec.of, ...volumes.map((name) => ({ kind: 'StorageVolume', name }) as const)]) {
@@ -91,9 +102,9 @@ async function readOriginals({ spec, source }: TransferContext, origin: SourceNa
 }
 
 /** Refuses if a volume was attached since planning, because the copy would wait for it forever. The next run plans again. */
-export function requireSameVolumes({ spec, status }: TransferContext, origin: SourceNamespaceObjects): void {
-  const planned = new Set(status.disks?.slice(1).map(({ name }) => name));
-  const added = listIncludedVolumes(spec, origin).find((name) => !planned.has(name));
+export function requireSameVolumes(context: TransferContext, origin: SourceNamespaceObjects): void {
+  const planned = new Set(context.status.disks?.slice(1).map(({ name }) => name));
+  const added = listVolumes(context, origin).find((name) => !planned.has(name));
   if (added !== undefined) refuse(`volume ${added} was attached to it during the transfer`);
 }
 

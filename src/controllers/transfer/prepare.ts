@@ -4,8 +4,6 @@ import { formatTimestamp } from '../../api/formats/timestamp.ts';
 import type { Instance } from '../../api/generated/instance.ts';
 import { profiles, snapshots } from '../../api/generated/resources.ts';
 import type { StorageVolume } from '../../api/generated/storage-volume.ts';
-import { keepCloudInitId } from '../../api/instance/cloud-init-id.ts';
-import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import { markOutOfService } from '../../api/instance/out-of-service.ts';
 import {
   isAheadOfSource,
@@ -34,6 +32,8 @@ import {
 } from '../../reconcilers/transfer/name-snapshots.ts';
 import { deriveCopySpec } from './move-live.ts';
 import {
+  isBesideOriginal,
+  readKeptIdentity,
   chooseWaitToReport,
   listDiskCopyPairs,
   requireSourceObject,
@@ -134,22 +134,16 @@ async function ensureCopy(
   original: InstanceOrVolume,
   member: string | undefined,
 ): Promise<InstanceOrVolume> {
-  const { spec, status, run, stored, source, target } = context;
+  const { spec, status, run, stored, target } = context;
   const existing = await target.getDisk(pair.copy);
   if (existing !== undefined) return existing;
   const { labels, annotations } = copyLabelsAndAnnotations(original.metadata);
   const since = status.targetSince;
   const marks = since === undefined ? {} : { [standbySinceAnnotation]: since };
-  const isBeside =
-    isInstance(original) && spec.mode === 'Copy' && spec.targetNamespace === stored.metadata.namespace;
-  const identity =
-    isInstance(original) &&
-    (spec.mode === 'Move' || spec.mode === 'Replicate') &&
-    keepCloudInitId(original, expandWithExistingProfiles(original, await source.readProfiles()).cloudInit);
   const metadata = {
     name: pair.copy.name,
-    labels: isBeside ? markOutOfService(labels) : labels,
-    annotations: { ...annotations, ...marks, ...identity },
+    labels: isBesideOriginal(context) ? markOutOfService(labels) : labels,
+    annotations: { ...annotations, ...marks, ...(await readKeptIdentity(context, original)) },
   };
   const destination = { existing: undefined, member, pool: spec.pool };
   const begun = { from: { kind: 'Transfer', name: stored.metadata.name }, hold: run } as const;

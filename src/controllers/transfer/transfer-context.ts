@@ -1,10 +1,12 @@
 import { findCondition } from '../../api/conditions.ts';
 import type { SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { Transfer, TransferSpec, TransferStatus } from '../../api/generated/transfer.ts';
+import { keepCloudInitId } from '../../api/instance/cloud-init-id.ts';
+import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
 import type { Condition } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
-import type { InstanceOrVolume } from '../../reconcilers/transfer/evaluate-plan.ts';
+import { isInstance, type InstanceOrVolume } from '../../reconcilers/transfer/evaluate-plan.ts';
 import type { TransferEndpoint } from './transfer-endpoint.ts';
 
 /** One reconcile of a Transfer. Each phase is idempotent, because it checks both sides for what is already done. */
@@ -81,4 +83,22 @@ export function buildWaitForReady(
 /** Returns the first wait that reports a problem, or else the first wait. */
 export function chooseWaitToReport(waits: readonly (PhaseWait | undefined)[]): PhaseWait | undefined {
   return waits.find((one) => one?.isProblem === true) ?? waits.find((one) => one !== undefined);
+}
+
+/** Whether it copies an instance within its namespace. The volumes then stay the original's. */
+export function isBesideOriginal({ spec, stored }: TransferContext): boolean {
+  const isCopy = spec.mode === 'Copy' || spec.mode === 'Refresh';
+  return isCopy && spec.of.kind === 'Instance' && spec.targetNamespace === stored.metadata.namespace;
+}
+
+/** What is moved or replicated must not run its first-boot scripts again. */
+export async function readKeptIdentity(
+  { spec, source }: TransferContext,
+  original: InstanceOrVolume,
+): Promise<Readonly<Record<string, string>>> {
+  if (!isInstance(original) || (spec.mode !== 'Move' && spec.mode !== 'Replicate')) return {};
+  return keepCloudInitId(
+    original,
+    expandWithExistingProfiles(original, await source.readProfiles()).cloudInit,
+  );
 }

@@ -31,4 +31,12 @@ export function forecastDetaches(
         cause,
       );
   }
+  const mounts = new Set(after.expanded.devices.values().map(({ disk }) => `${disk?.volume} ${disk?.path}`));
+  for (const { disk } of before.expanded.devices.values()) {
+    const { volume = '', path = '' } = disk ?? {};
+    if (!written.includes(volume) || !kept.includes(volume) || mounts.has(`${volume} ${disk?.path}`))
+      continue;
+    const message = `it no longer has the data of volume ${volume} at ${path}`;
+    scenario.note(after.instance, { type: 'AtRisk', isDetach: true, message }, cause);
+  }
 }

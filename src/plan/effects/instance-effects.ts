@@ -33,7 +33,7 @@ export function forecastInstanceChange(before: HostInstanceView, after: HostInst
   return [
     findSettingChange(before, after),
     ...listRunChanges(before, after),
-    erasure,
+    erasure ?? findNewEphemeral(before, after),
     poolMove,
     staysUp
       ? reason === undefined
@@ -43,6 +43,14 @@ export function forecastInstanceChange(before: HostInstanceView, after: HostInst
     findNicProblem(after, before) ??
       (findHostProblem(before) === undefined ? findHostProblem(after) : undefined),
   ].filter((effect) => effect !== undefined);
+}
+
+/** Its next stop may be a crash, and skips the trash. */
+function findNewEphemeral(before: HostInstanceView, { instance }: HostInstanceView): Effect | undefined {
+  const isNew = instance.spec.ephemeral === true && before.instance.spec.ephemeral !== true;
+  return isNew && instance.status?.imageDigest !== undefined
+    ? { type: 'Erase', message: 'it becomes ephemeral, so its next stop deletes it with its root disk' }
+    : undefined;
 }
 
 /** Returns the connectivity that the instance loses if it keeps running. */

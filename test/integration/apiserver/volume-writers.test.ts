@@ -53,6 +53,12 @@ describe('apiserver: a volume has one writer', () => {
     'a new device': async (volume) => patch(instances, await launch({}), attach(volume)),
     'a device that becomes writable': async (volume) =>
       patch(instances, await launch(attach(volume, { readOnly: true })), attach(volume, { readOnly: false })),
+    async 'a rename that is withdrawn'(volume) {
+      const { items } = await api.list(instances, { namespace }, signal);
+      const renamedFrom = items.find(({ spec }) => spec.devices?.['data']?.disk?.volume === volume)?.metadata
+        .name;
+      return patch(instances, await launch({ ...attach(volume), renamedFrom }), { renamedFrom: null });
+    },
     async 'a profile that is added'(volume) {
       await create(profiles, volume, attach(volume));
       return launch({ profiles: [volume] });

@@ -5,6 +5,7 @@ import { generateIdentity } from 'age-encryption';
 import { resourceQuotas, secrets } from '../../../src/api/builtin.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
 import * as kinds from '../../../src/api/generated/resources.ts';
+import { cloudInitIdAnnotation } from '../../../src/api/instance/adoption.ts';
 import { outOfServiceLabel } from '../../../src/api/instance/out-of-service.ts';
 import { capacityFile } from '../../../src/hostagent/storage/sim/sim-space.ts';
 import { neverAborted } from '../../support/build-objects.ts';
@@ -70,6 +71,42 @@ describe('with default settings, nothing erases or mixes data', function () {
     assert.deepEqual(await read('db'), ['monday', 'monday']);
   });
 
+  it('restores no snapshot that lacks a later volume, or that has the volume of another instance', async () => {
+    await muster('volume create local late');
+    await muster('volume attach local late db /late');
+    assert.match(await muster('restore db whole', 1), /lacks volume late/);
+    await muster('volume detach local late db');
+    await sim.patch(storageVolumes, 'data', { spec: { shared: true } });
+    await sim.create(instances, 'other', { image: 'busybox', devices, running: false });
+    assert.match(await muster('restore db whole', 1), /which instance other writes to/);
+    await muster('delete other');
+    await sim.patch(storageVolumes, 'data', { spec: { shared: null } });
+  });
+
+  it('copies by a Transfer beside the original, without writing to its volume', async () => {
+    await sim.create(kinds.transfers, 'twin', {
+      of: { kind: 'Instance', name: 'db' },
+      mode: 'Copy',
+      name: 'twin',
+      targetNamespace: 'default',
+    });
+    await sim.until(kinds.transfers, 'twin', ({ status }) => isTrue(status, 'Ready'));
+    assert.equal((await untilReady('twin')).spec.devices?.['data']?.disk?.readOnly, true);
+    await muster('delete twin');
+  });
+
+  it('keeps the cloud-init ID in a rename', async () => {
+    const cloudInit = { userData: '#cloud-config' };
+    const { metadata } = await sim.create(instances, 'seeded', {
+      image: 'busybox',
+      cloudInit,
+      running: false,
+    });
+    await untilReady('seeded');
+    await muster('rename seeded renamed');
+    assert.equal((await untilReady('renamed')).metadata.annotations?.[cloudInitIdAnnotation], metadata.uid);
+  });
+
   it("gives a copy and an import their own volume, the original's ACLs and no traffic", async () => {
     assert.match(await muster('copy db staging'), /no forward selects it/);
     await muster('export db ~/db.tar --instance-only');
@@ -117,6 +154,10 @@ describe('with default settings, nothing erases or mixes data', function () {
   });
 
   it('restores a backup beside its original without its traffic, and keeps the key', async () => {
+    assert.match(
+      await muster('backup create nas ~/nas --member n1 --key-file ~/key', 1),
+      /no schedule was created/,
+    );
     mkdirSync(path.join(sim.daemons.root, 'nas'));
     await muster('backup create nas ~/nas --member n1 --key-file ~/key --selector team=shop,app=db');
     await muster('backup run nas');
@@ -153,7 +194,7 @@ describe('with default settings, nothing erases or mixes data', function () {
         kind: 'Secret',
         metadata: { ...place, name: 'other' },
         stringData: { key },
-      } as never,
+      },
       neverAborted,
     );
     await sim.remove(kinds.backupSchedules, 'nas');

@@ -466,6 +466,8 @@ describe('plan: on three members', function () {
         (await muster(`plan -f ${directory}`)).stdout,
         /Instance default\/db +erase +it is ephemeral/,
       );
+      await writeFile(path.join(directory, '.db.yaml'), format([buildInstance('db', { ephemeral: true })]));
+      assert.match((await muster(`plan -f ${directory}`)).stdout, /db +erase +it becomes ephemeral/);
       await writeFile(path.join(directory, 'new.YAML'), format([buildInstance('new')]));
       assert.doesNotMatch((await muster(`plan -f ${directory}`)).stdout, /create/);
       assert.match((await muster(`plan -f ${directory}/new.YAML`)).stdout, /Plan: create: 1/);

@@ -66,7 +66,7 @@ export function askForCopy(instance: Instance, snapshot?: string): void {
   const source = instance.metadata.name;
   ask({
     title: `Copy ${source}`,
-    text: 'Copies the configuration and the root disk. The copy shares the volumes that are not copied, and is not started.',
+    text: 'The copy is not started. It gets a volume that is not copied read-only.',
     prompts: [
       { name: 'name', label: 'New instance name', initial: `${source}-copy` },
       ...promptForVolumes(instance),
