@@ -108,7 +108,7 @@ describe('the places that delete an object', () => {
         ...['adopt/adopt-images', 'adopt/hand-over-bridge', 'adopt/import-by-export', 'adopt/snapshots'],
         ...['backup/follow-restore', 'cluster/link/create-link', 'cluster/shared/change-cluster'],
         ...['host/host-record', 'host/join-goal', 'image/send-image', 'instance/shared/take-snapshot'],
-        ...['instance/transfer', 'stray'],
+        ...['backup/schedules', 'instance/transfer', 'stray'],
       ],
       'it revokes a right or a credential, and claims no deletion': [
         ...['auth/auth', 'auth/grants', 'cluster/certificate', 'cluster/tokens'],
