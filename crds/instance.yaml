@@ -2693,6 +2693,14 @@ spec:
                     description: A network and an address, such as lan/10.0.0.5.
                     type: string
                     x-muster-ref: none
+                acls:
+                  description: The NetworkACLs that apply to its NICs, including those of their networks.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: NAMESPACE/NAME.
+                    type: string
+                    x-muster-ref: none
                 assignedAddresses:
                   description: >-
                     Internal. The IP addresses that its member has assigned to its NICs, also by DHCP or SLAAC. No other instance

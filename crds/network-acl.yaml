@@ -23,6 +23,10 @@ spec:
           type: integer
           description: ACLs with a lower priority are evaluated first.
           jsonPath: .spec.priority
+        - name: NICs
+          type: integer
+          description: How many NICs it applies to.
+          jsonPath: .status.nics
         - name: Ready
           type: string
           description: Whether everything that it refers to exists.
@@ -706,6 +710,10 @@ spec:
                   type: integer
                   format: int64
                   default: -1
+                nics:
+                  description: How many NICs it applies to, also of stopped instances.
+                  type: integer
+                  minimum: 0
                 conditions:
                   description: >-
                     Ready is False while an address set that the ACL refers to is missing. A missing set matches nothing in a rule

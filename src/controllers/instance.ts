@@ -1,5 +1,6 @@
 import { findCondition } from '../api/conditions.ts';
 import type { Instance } from '../api/generated/instance.ts';
+import type { Network } from '../api/generated/network.ts';
 import { instances as resource } from '../api/generated/resources.ts';
 import { straysOf } from '../api/healing/strays.ts';
 import { findHostAccess } from '../api/instance/host-access.ts';
@@ -7,7 +8,7 @@ import { findRootDisk } from '../api/instance/root-disk.ts';
 import { isRenamedFrom } from '../api/placement/is-renamed-from.ts';
 import type { KubernetesObject } from '../api/meta.ts';
 import { clusterName } from '../api/names.ts';
-import { formatKey, keyInNamespaceOf, keyOf, parseKey } from '../api/resource.ts';
+import { formatKey, keyInNamespaceOf, keyOf } from '../api/resource.ts';
 import { nowLowerBound, type Clock } from '../base/clock.ts';
 import { isBeingCreated } from '../reconcilers/created-on-members.ts';
 import { isDeleting } from '../reconcilers/finalizers.ts';
@@ -39,13 +40,20 @@ import { withMoveProgress } from '../reconcilers/move/describe.ts';
 import type { MoveDeps } from '../reconcilers/move/move-deps.ts';
 import type { Informer } from '../runtime/informer.ts';
 import { debouncedKeys, type KeyStream } from '../runtime/key-stream.ts';
-import { affectsDependents, hasSpecChanged } from '../runtime/what-changed.ts';
+import {
+  affectsDependents,
+  createChangePredicate,
+  hasSpecChanged,
+  oldAndNewObjects,
+} from '../runtime/what-changed.ts';
 import type { Draft } from '../reconcilers/draft.ts';
 import { keepExpiredStep } from '../reconcilers/keep-expired-step.ts';
+import { instanceAclsStep, type InstanceAclDeps } from '../reconcilers/policy/instance-acls.ts';
 import type { Step } from '../reconcilers/step.ts';
 import type { ClusterApi } from '../runtime/cluster-api.ts';
 import { readIsDeclared } from './read-is-declared.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
+import { listAclsOfNics } from './views/acl-view.ts';
 import { listVolumesCopiedOnMove } from './views/carried-volumes.ts';
 import { enqueueOnCapacityChange } from './views/enqueue-on-capacity-change.ts';
 import { findSharedPool, listSharedVolumes } from './views/shared-storage.ts';
@@ -62,6 +70,7 @@ import { formatHeldAddress } from '../api/instance/is-address-refused.ts';
 
 export type InstanceDeps = DeletionDeps &
   FinalizerDeps &
+  InstanceAclDeps &
   MoveDeps &
   PlacementDeps &
   ResolveReferencesDeps &
@@ -89,6 +98,7 @@ export function createInstanceController(
       metadataSteps: [instanceFinalizerStep, unpinFromRemovedMemberStep],
       statusSteps: [
         keepExpired,
+        instanceAclsStep,
         moveStep,
         resolveReferencesStep,
         placeRenameTargetStep,
@@ -126,12 +136,17 @@ export function createInstanceController(
         }),
         enqueueOnChange(profiles, instances, clock, { when: hasSpecChanged, concerns: isInSameNamespace }),
         enqueueOnChange(informers.acls, instances, clock, {
-          when: ({ before, after }) => before === undefined || after === undefined,
+          when: hasSpecChanged,
           concerns: (instance, change) =>
             isInSameNamespace(instance, change) &&
-            [...clusterView.references.devicesOf(instance).values()].some(({ nic }) =>
-              nic?.acls?.includes(parseKey(change.key).name),
+            oldAndNewObjects(change).some((acl) =>
+              listAclsOfNics(clusterView, instance, [acl]).flat().includes(change.key),
             ),
+        }),
+        enqueueOnChange(networks, instances, clock, {
+          when: createChangePredicate(({ spec }: Network) => spec.acls),
+          concerns: (instance, { key }) =>
+            networksOf(clusterView.references.devicesOf(instance)).includes(key),
         }),
         enqueueWhenUnblocked(storagePools, instances, clock, { when: affectsDependents, waits: mayGoOn }),
         enqueueWhenUnblocked(networks, instances, clock, { when: affectsDependents, waits: mayGoOn }),
@@ -205,6 +220,7 @@ export function buildInstanceDeps(instance: Instance, clusterView: ClusterView, 
   };
   return {
     ...referred,
+    listAcls: (one) => listAclsOfNics(clusterView, one),
     isResolvable: (one) => findReferenceProblem(one, referred) === undefined,
     movesLive(one) {
       const expansion = expandInstance(one, referred.profiles.get);

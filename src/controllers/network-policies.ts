@@ -10,11 +10,13 @@ import { canonicalIp } from '../base/net/canonical-ip.ts';
 import { acceptForwardStep, type AcceptForwardDeps } from '../reconcilers/policy/acceptance.ts';
 import { aclReadyStep, addressSetReadyStep } from '../reconcilers/policy/completeness.ts';
 import { forwardTargetsStep, type TargetsDeps } from '../reconcilers/policy/targets.ts';
+import { relatedKeys } from '../runtime/key-stream.ts';
 import { oldAndNewObjects, createChangePredicate, hasSpecChanged } from '../runtime/what-changed.ts';
 import { withoutPort } from '../base/net/without-port.ts';
 import { createController, type Controller, type ControllerTools } from './controller.ts';
 import type { ControllerInformers } from './informers.ts';
-import { isInSameNamespace, enqueueOnChange } from './views/wakers.ts';
+import { countGuardedNics } from './views/acl-view.ts';
+import { isInSameNamespace, enqueueOnChange, recountDebounceMs } from './views/wakers.ts';
 import type { ClusterView } from './views/cluster-view.ts';
 import type { Member } from '../api/generated/member.ts';
 import type { Network } from '../api/generated/network.ts';
@@ -40,8 +42,20 @@ export function createPolicyControllers(
         resource: networkACLs,
         informer: acls,
         statusSteps: [aclReadyStep],
-        depsFor: (acl) => ({ getAddressSet: (name: string) => addressSets.get(keyInNamespaceOf(acl, name)) }),
+        depsFor: (acl) => ({
+          getAddressSet: (name: string) => addressSets.get(keyInNamespaceOf(acl, name)),
+          countNics: () => countGuardedNics(clusterView, acl),
+        }),
         alsoOn: [
+          relatedKeys(
+            instances,
+            (change) =>
+              hasOtherNics(change)
+                ? oldAndNewObjects(change).flatMap(({ status }) => status?.acls ?? [])
+                : [],
+            { quietMs: () => recountDebounceMs(clusterView.ledger), clock },
+          ),
+          enqueueOnChange(clusterView.informers.profiles, acls, clock, { when: hasSpecChanged }),
           enqueueOnChange(addressSets, acls, clock, {
             when: hasSpecChanged,
             concerns: (acl, change) => oldAndNewObjects(change).some((set) => referencesAddressSet(acl, set)),
@@ -159,6 +173,10 @@ function listClusterAddresses({ clusters, members }: ControllerInformers) {
   return [...ofMembers, ...(virtual ? [{ address: virtual.address, port: virtual.port ?? usualPort }] : [])];
 }
 
+const hasOtherNics = createChangePredicate(({ metadata, status }: Instance) => [
+  metadata.generation,
+  status?.acls,
+]);
 const isOtherTarget = createChangePredicate((one: Instance) =>
   isServing(one)
     ? [one.metadata.labels, one.status?.member, one.status?.addresses]

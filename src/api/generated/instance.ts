@@ -1378,6 +1378,10 @@ export interface InstanceStatus {
    */
   heldAddresses?: string[] | undefined;
   /**
+   * The NetworkACLs that apply to its NICs, including those of their networks.
+   */
+  acls?: string[] | undefined;
+  /**
    * Internal. The IP addresses that its member has assigned to its NICs, also by DHCP or SLAAC. No other instance may reserve them. Unlike addresses, the guest cannot influence them.
    */
   assignedAddresses?: InstanceStatusAssignedAddress[] | undefined;

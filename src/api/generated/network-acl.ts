@@ -254,6 +254,10 @@ export interface NetworkACLStatus {
    */
   observedGeneration?: number | undefined;
   /**
+   * How many NICs it applies to, also of stopped instances.
+   */
+  nics?: number | undefined;
+  /**
    * Ready is False while an address set that the ACL refers to is missing. A missing set matches nothing in a rule that allows, and everything in a rule that denies.
    */
   conditions?: Condition[] | undefined;

@@ -23,7 +23,7 @@ export const ownWrites: readonly OwnWrite[] = [
   {"cause":"Restore","by":"a restore","writer":"restore","paths":{"*":[["spec"],["data"]]}},
   {"cause":"RestoredMetadata","by":"a restore","writer":"restore","repeat":"applies","paths":{"*":[["metadata","labels"],["metadata","annotations"]]}},
   {"cause":"TransferStep","by":"a Transfer","writer":"transfer","paths":{"Instance":[["spec","hold"],["spec","live"],["spec","restore"],["spec","running"]],"StorageVolume":[["spec","hold"],["spec","restore"]]}},
-  {"cause":"Replication","by":"replication","writer":"transfer","while":"standby","paths":{"Instance":[["spec"],["metadata","labels"],["metadata","annotations"]],"Profile":[["spec"]],"StorageVolume":[["spec"],["metadata","labels"],["metadata","annotations"]]}},
+  {"cause":"Replication","by":"replication","writer":"transfer","while":"standby","paths":{"Instance":[["spec"],["metadata","labels"],["metadata","annotations"]],"NetworkACL":[["spec"]],"NetworkAddressSet":[["spec"]],"Profile":[["spec"]],"StorageVolume":[["spec"],["metadata","labels"],["metadata","annotations"]]}},
   {"cause":"Refresh","by":"a Transfer that overwrote it","writer":"transfer","paths":{"Instance":[["spec"]],"StorageVolume":[["spec"]]}},
   {"cause":"TransferredMetadata","by":"a Transfer that overwrote it","writer":"transfer","repeat":"applies","paths":{"Instance":[["metadata","labels"],["metadata","annotations"]],"StorageVolume":[["metadata","labels"],["metadata","annotations"]]}},
   {"cause":"OriginalRequest","by":"the protection of a transferred disk","writer":"admission","paths":{"Instance":[["spec","from"],["spec","moveToPool"],["spec","rebuild"],["spec","renamedFrom"],["spec","restore"]],"StorageVolume":[["spec","from"],["spec","restore"]]}},

@@ -93,7 +93,14 @@ function openKind<T extends Policy>(
 }
 
 export const policyKinds = {
-  acl: openKind(networkACLs, [{ title: 'PRIORITY', cell: ({ spec }) => spec.priority?.toString() }], aclForm),
+  acl: openKind(
+    networkACLs,
+    [
+      { title: 'PRIORITY', cell: ({ spec }) => spec.priority?.toString() },
+      { title: 'NICS', cell: ({ status }) => status?.nics?.toString() },
+    ],
+    aclForm,
+  ),
   'address-set': openKind(networkAddressSets, [], addressSetForm),
   forward: openKind(networkForwards, [
     { title: 'NETWORK', cell: ({ spec }) => spec.network },

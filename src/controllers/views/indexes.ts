@@ -22,6 +22,7 @@ interface ObjectIndex<T> {
 }
 
 export function createIndexes({
+  acls,
   instances,
   disruptionBudgets,
   fenceDevices,
@@ -41,6 +42,7 @@ export function createIndexes({
     instancesByAssignedAddress: createObjectIndex(instances, ({ status }) =>
       status?.assignedAddresses?.map(({ address }) => address),
     ),
+    aclsByNamespace: createObjectIndex(acls, ({ metadata }) => metadata.namespace),
     budgetsByNamespace: createObjectIndex(disruptionBudgets, ({ metadata }) => metadata.namespace),
     fenceDevicesByMember: createObjectIndex(fenceDevices, ({ spec }) => spec.member),
     portsByInstance: createObjectIndex(networkPorts, (port) => keyInNamespaceOf(port, port.spec.instance)),

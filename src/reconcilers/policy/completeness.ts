@@ -12,6 +12,7 @@ import { blocked, settled, type Step } from '../step.ts';
 export interface AclDeps {
   /** Looks up an address set in the ACL's namespace. */
   readonly getAddressSet: (name: string) => NetworkAddressSet | undefined;
+  readonly countNics: () => number;
 }
 
 export interface RequireNetworkAclsDeps {
@@ -27,7 +28,8 @@ const directions = ['ingress', 'egress'] as const;
  */
 export const aclReadyStep: Step<Draft<NetworkACL>, AclDeps> = {
   condition: 'Ready',
-  run(draft, { getAddressSet }) {
+  run(draft, { countNics, getAddressSet }) {
+    const nics = (draft.status.nics = countNics());
     const large = directions.find((direction) => countMatches([draft], direction) > maxMatches);
     if (large !== undefined) {
       const message = `its ${large} has more than ${maxMatches} pairs of peers and ports, so all traffic is dropped; use address sets to need fewer`;
@@ -56,10 +58,14 @@ export const aclReadyStep: Step<Draft<NetworkACL>, AclDeps> = {
         ? `${direction}: ${count} ${count === 1 ? 'rule' : 'rules'}, then ${part.defaultAction ?? 'Reject'}`
         : [];
     });
-    return {
-      kind: 'settled',
-      message: told.join('; ') || 'it has no effect: it has neither ingress nor egress',
-    };
+    if (told.length === 0)
+      return { kind: 'settled', message: 'it has no effect: it has neither ingress nor egress' };
+    if (nics > 0) return { kind: 'settled', message: told.join('; ') };
+    const cause =
+      draft.spec.instanceSelector === undefined
+        ? 'it has no instanceSelector, and no NIC or network in use lists it'
+        : 'it selects no instance on a bridge or an OVN network';
+    return { kind: 'settled', reason: 'Unused', message: `it applies to no NIC: ${cause}` };
   },
 };
 

@@ -20,6 +20,8 @@ const harmless: Readonly<Record<string, string>> = {
   'GitRepository.spec.hold=None': 'it holds no commit, as without the field',
   'InstanceSet.spec.updateStrategy.onFailure': 'it always restores',
   'Instance.status.setBackID': 'a VM that it starts gets another generation ID, which is always safe',
+  'Instance.status.acls': 'it is only shown',
+  'NetworkACL.status.nics': 'it is only shown',
   'Operation.spec.purge': 'it keeps the disk in the trash while there is space',
 };
 

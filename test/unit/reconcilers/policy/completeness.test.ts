@@ -29,7 +29,10 @@ describe('reconcilers/policy/completeness', () => {
   for (const [spec, want, message] of cases) {
     it(`says of an ACL: ${message ?? want.source}`, async () => {
       const draft = { ...buildAcl('shop/a', spec), status: {} };
-      const deps = { getAddressSet: (name: string) => sets.find(({ metadata }) => metadata.name === name) };
+      const deps = {
+        getAddressSet: (name: string) => sets.find(({ metadata }) => metadata.name === name),
+        countNics: () => 1,
+      };
       assert.match(await runStep(aclReadyStep, draft, deps), want);
       if (message !== undefined)
         assert.deepEqual(aclReadyStep.run(draft, deps, AbortSignal.abort()), { kind: 'settled', message });
