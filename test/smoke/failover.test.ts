@@ -53,6 +53,8 @@ describe('smoke: automatic failover to a standby cluster after it fences the lea
     const { a, b } = open();
     await Promise.all([letIn(a, 'b'), letIn(b, 'a'), applyInstances(a, ['web'])]);
     await runInside(a, 'web', 'echo first >/note');
+    await a.kubectl(['label', 'instance', 'web', 'app=web']);
+    await runMuster(a, ['network', 'acl', 'create', 'guard', '--selector', 'app=web']);
     await mode(b, 'demote', '--from', 'a');
     await mode(a, 'promote');
     await b.kubectl([
@@ -108,6 +110,7 @@ describe('smoke: automatic failover to a standby cluster after it fences the lea
     await untilStates(b, { web: 'Running' });
     console.log(`      running again ${Math.round((Date.now() - cutMs) / 1_000)} s after the cut`);
     assert.equal(await runInside(b, 'web', 'cat /note; echo second >/note'), 'first\n');
+    assert.deepEqual((await b.get(instances, 'web')).status?.acls, ['default/guard']);
     assertNeverTwice(open(), 'web');
   });
 

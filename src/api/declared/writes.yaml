@@ -178,6 +178,8 @@ fields:
     while: standby
     paths:
       Instance: [spec, metadata.labels, metadata.annotations]
+      NetworkACL: [spec]
+      NetworkAddressSet: [spec]
       Profile: [spec]
       StorageVolume: [spec, metadata.labels, metadata.annotations]
 

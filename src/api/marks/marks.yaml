@@ -86,12 +86,12 @@ backup-index-digest:
 carried:
   part: annotation
   setBy: internal
-  on: Profile
+  on: Profile, NetworkACL, NetworkAddressSet
   guard: writer
   copy: drop
   restore: drop
   meaning: >-
-    `true`: a Transfer created the profile, and replication keeps it equal to its original.
+    `true`: a Transfer created it, and replication keeps it equal to its original.
 
 changed-field-count:
   part: annotation

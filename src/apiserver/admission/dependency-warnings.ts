@@ -1,8 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Replicator } from '../../api/generated/replicator.ts';
 import {
   networkACLs,
-  replicators,
   storageVolumes,
   members,
   storagePools,
@@ -50,10 +48,7 @@ export function warnOfDependencies(
       ? [...warnOfDeletion(store, write, mayGet), ...warnOfTrash(store, write)]
       : [];
   if (isDeepStrictEqual(object['spec'], stored?.['spec'])) return [];
-  return [
-    ...warnOfMissing(store, write, mayGet),
-    ...(object['kind'] === replicators.kind ? warnOfAcls(store, object as unknown as Replicator) : []), // validated before admission
-  ];
+  return warnOfMissing(store, write, mayGet);
 }
 
 /** Not a refusal, because a file may have an object before those that it refers to. Only new references count. */
@@ -113,17 +108,4 @@ function warnOfTrash(store: StoreReader, { object }: PendingWrite): readonly str
   return length === 0
     ? []
     : [`${kind} ${name} has ${length} disk${length === 1 ? '' : 's'} in the trash, ${fate}`];
-}
-
-/** A replica waits for a missing ACL that its NIC lists, but runs unfiltered without one that selects it by label. */
-function warnOfAcls(store: StoreReader, { metadata, spec: { cluster } }: Replicator): readonly string[] {
-  const names = viewStore(store)
-    .list(networkACLs, metadata.namespace)
-    .filter(({ spec }) => spec.instanceSelector !== undefined)
-    .map((acl) => acl.metadata.name);
-  if (names.length === 0) return [];
-  return [
-    `NetworkACLs are not replicated, and these select instances by label: ${names.join(', ')}; ` +
-      `create them in cluster ${cluster} too, or the replicas run without them after a promotion`,
-  ];
 }

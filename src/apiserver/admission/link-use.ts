@@ -140,8 +140,16 @@ type Right = readonly [verb: string, resource: string, subresource?: string];
 
 const onDisks = (...verbs: readonly string[]): readonly Right[] =>
   verbs.flatMap((verb) => ['instances', 'storagevolumes'].map((resource) => [verb, resource] as const));
-const toSend: readonly Right[] = [...onDisks('get'), ['get', 'snapshots', 'content']];
-const toReceive: readonly Right[] = [...onDisks('create', 'patch'), ['create', 'profiles']];
+const toSend: readonly Right[] = [
+  ...onDisks('get'),
+  ['get', 'snapshots', 'content'],
+  ['get', 'networkacls'],
+  ['get', 'networkaddresssets'],
+];
+const toReceive: readonly Right[] = [
+  ...onDisks('create', 'patch'),
+  ...['profiles', 'networkacls', 'networkaddresssets'].map((resource) => ['create', resource] as const),
+];
 const toGiveAway = onDisks('delete');
 
 function checkUse({ user }: AdmissionRequest, { authorizer }: WriteDeps, name: string): void {

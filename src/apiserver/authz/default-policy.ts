@@ -103,9 +103,10 @@ const administering: readonly Partial<PolicyRule>[] = [
 ];
 
 const disks = ['instances', 'profiles', 'storagevolumes'];
+const carriedPolicies = ['networkacls', 'networkaddresssets'];
 const sendingOverLink: readonly Partial<PolicyRule>[] = [
   { verbs: ['get'], apiGroups: [''], resources: ['namespaces'] },
-  { verbs: ['get', 'list'], apiGroups: ['muster.dev'], resources: disks },
+  { verbs: ['get', 'list'], apiGroups: ['muster.dev'], resources: [...disks, ...carriedPolicies] },
   { verbs: ['create', 'delete', 'get', 'list'], apiGroups: ['muster.dev'], resources: ['snapshots'] },
   { verbs: ['update'], apiGroups: ['muster.dev'], resources: ['instances/transfer', 'snapshots/transfer'] },
 ];
@@ -126,11 +127,15 @@ export const defaultClusterRoles: ReadonlyMap<string, Role> = new Map([
   ['muster:link-source', buildRole(...sendingOverLink)],
   [
     'muster:link-peer',
-    buildRole(...sendingOverLink, {
-      verbs: ['create', 'delete', 'patch'],
-      apiGroups: ['muster.dev'],
-      resources: disks,
-    }),
+    buildRole(
+      ...sendingOverLink,
+      {
+        verbs: ['create', 'delete', 'patch'],
+        apiGroups: ['muster.dev'],
+        resources: disks,
+      },
+      { verbs: ['create', 'patch'], apiGroups: ['muster.dev'], resources: carriedPolicies },
+    ),
   ],
   [
     'muster:host-agent',

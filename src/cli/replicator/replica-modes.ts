@@ -1,7 +1,7 @@
 import { isApiError } from '../../api/api-error.ts';
 import { namespaces } from '../../api/builtin.ts';
 import { wantsRunning } from '../../api/defaults.ts';
-import { instances, networkACLs, replicators, storageVolumes } from '../../api/generated/resources.ts';
+import { instances, replicators, storageVolumes } from '../../api/generated/resources.ts';
 import { failoverTargetAnnotation } from '../../api/link/failover.ts';
 import {
   findPromotionProblem,
@@ -20,7 +20,6 @@ import { deletePartlyFetchedSnapshots } from '../../workflows/delete-partly-fetc
 import { linkEndpoint } from '../../runtime/link-connection.ts';
 import type { ClusterConnection } from '../shared/cluster-connection.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { listIfAllowed } from '../instance/shared/require-existing.ts';
 import { requireLink } from './replicators.ts';
 
 interface ModeFlags {
@@ -87,12 +86,6 @@ async function takeStock(connection: ClusterConnection, namespace: string): Prom
       console.error(`${metadata.name} was not fully replicated, and will not start`);
     else if (at !== undefined) console.error(`${metadata.name} has the data of ${at}`);
   }
-  // The former leader may be lost, so its ACLs cannot be compared.
-  const acls = await listIfAllowed(connection, networkACLs, namespace);
-  if (acls?.every(({ spec }) => spec.instanceSelector === undefined) === true)
-    console.error(
-      'No NetworkACL here selects instances by label. ACLs are not replicated, so create any that the former leader had.',
-    );
 }
 
 async function checkOther(

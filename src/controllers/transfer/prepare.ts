@@ -30,9 +30,12 @@ import {
   nameTransferSnapshot,
   overwrittenLabel,
 } from '../../reconcilers/transfer/name-snapshots.ts';
+import { carryAcls } from './carry-acls.ts';
 import { deriveCopySpec } from './move-live.ts';
 import {
+  carriedMetadata,
   isBesideOriginal,
+  isKeptInSync,
   readKeptIdentity,
   chooseWaitToReport,
   listDiskCopyPairs,
@@ -53,9 +56,6 @@ import {
 } from './within-cluster.ts';
 import { shouldRun } from '../../api/instance/should-run.ts';
 import { isGrantAwaited } from '../../api/instance/awaited-grant.ts';
-
-/** Marks a Profile that a transfer has created. Replicators keep it in sync with its original. */
-const carriedAnnotation = 'muster.dev/carried';
 
 /** Creates each copy with `spec.hold` and an empty disk, so that references, placement and quota are settled first. */
 export const createCopiesPhase: Phase = async (context) => {
@@ -96,13 +96,14 @@ export async function requireSameStandby(context: TransferContext): Promise<void
 }
 
 /**
- * Checks the volumes and copies the profiles of the original as it was just read, because its spec may have changed
+ * Checks the volumes and copies the profiles and ACLs of the original as it was just read, because its spec may have changed
  * during the transfer.
  */
 export async function copyDependencies(context: TransferContext, original: Instance): Promise<void> {
   const origin = await context.source.readOriginOf(original, context.spec);
   requireSameVolumes(context, origin);
   await carryProfiles(context, original, origin);
+  if (!isBesideOriginal(context)) await carryAcls(context, original, origin.getProfile);
 }
 
 /**
@@ -114,16 +115,16 @@ async function carryProfiles(
   original: Instance,
   { getProfile: theirs }: SourceNamespaceObjects,
 ): Promise<void> {
-  const { spec, target } = context;
+  const { target } = context;
   const ours = await target.readProfiles();
   for (const name of instanceProfiles(original.spec)) {
     const wanted = theirs(name);
     const existing = ours(name);
     if (wanted === undefined) continue;
     if (existing === undefined) {
-      const metadata = { name, annotations: { [carriedAnnotation]: 'true' } };
+      const metadata = carriedMetadata(name);
       await target.create(profiles, { metadata, spec: dropConflictingAddresses(context, wanted.spec) });
-    } else if (spec.mode === 'Replicate' && existing.metadata.annotations?.[carriedAnnotation] === 'true')
+    } else if (isKeptInSync(context, existing))
       await target.change(profiles, existing, { ...existing, spec: wanted.spec });
   }
 }

@@ -3,7 +3,7 @@ import type { SnapshotOf } from '../../api/generated/snapshot.ts';
 import type { Transfer, TransferSpec, TransferStatus } from '../../api/generated/transfer.ts';
 import { keepCloudInitId } from '../../api/instance/cloud-init-id.ts';
 import { expandWithExistingProfiles } from '../../api/instance/expand-instance.ts';
-import type { Condition } from '../../api/meta.ts';
+import type { Condition, KubernetesObject, ObjectMeta } from '../../api/meta.ts';
 import { readyCondition } from '../../api/report-condition.ts';
 import { describeSnapshotSource } from '../../api/storage/snapshot-source.ts';
 import { isInstance, type InstanceOrVolume } from '../../reconcilers/transfer/evaluate-plan.ts';
@@ -101,4 +101,16 @@ export async function readKeptIdentity(
     original,
     expandWithExistingProfiles(original, await source.readProfiles()).cloudInit,
   );
+}
+
+/** Marks an object that a transfer has created for an instance that needs it. */
+const carriedAnnotation = 'muster.dev/carried';
+
+export function carriedMetadata(name: string): ObjectMeta {
+  return { name, annotations: { [carriedAnnotation]: 'true' } };
+}
+
+/** Replication keeps what it has carried equal to its original. What the target has created itself is never changed. */
+export function isKeptInSync({ spec }: TransferContext, { metadata }: KubernetesObject): boolean {
+  return spec.mode === 'Replicate' && metadata.annotations?.[carriedAnnotation] === 'true';
 }

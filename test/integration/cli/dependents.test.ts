@@ -73,16 +73,8 @@ describe('cli and apiserver: objects that others depend on', function () {
     assert.deepEqual(valueAt((await api.send('GET', `${here}/profiles/uses`)).body, ['spec']), attach('v2'));
   });
 
-  it('warns that an ACL which selects by label is not replicated', async () => {
-    await create('NetworkACL', 'db-only', { instanceSelector: { matchLabels: { app: 'db' } } });
-    await create('Replicator', 'safe', { cluster: 'rome' });
-    assert.match(
-      (await muster('replicator run safe --no-wait')).stderr,
-      /^Warning: .*by label: db-only; .* rome/,
-    );
-  });
-
   it('warns of the NICs that a deleted ACL blocks', async () => {
+    await create('NetworkACL', 'db-only', {});
     await create('Profile', 'nic', {
       devices: { eth0: { type: 'nic', nic: { network: 'lan', acls: ['db-only'] } } },
     });
