@@ -81,31 +81,19 @@ export interface UpgradeHoldReport extends UpgradeHold {
   readonly advice: string;
 }
 
-/** For clients. Reads the members too, because `status.upgradeHold` is missing or stale under a leader of 0.4.0. */
+/** For clients. Reads the members too, because `status.upgradeHold` may be missing or stale while they are upgraded. */
 export function findUpgradeHold(
   cluster: Cluster | undefined,
   members: readonly Member[],
 ): UpgradeHoldReport | undefined {
   const { featureLevel = Infinity, upgradeHold } = cluster?.status ?? {};
-  const known = featureLevel === baseLevel && upgradeHold === undefined ? inferLevels(members) : members;
-  const level = Math.max(...listJoinedMembers(known).map(newestLevelOf));
+  const level = Math.max(...listJoinedMembers(members).map(newestLevelOf));
   if (cluster === undefined || level <= featureLevel) return undefined;
-  const hold = evaluateUpgradeHold(cluster, known, level);
+  const hold = evaluateUpgradeHold(cluster, members, level);
   const advice = hold.isFinishing
     ? 'to keep the hold, remove that request with: kubectl edit cluster cluster'
     : `the previous release can still be installed; to end the hold once all members are upgraded, run: ${finishUpgradeCommand}`;
   return { ...hold, waiting: upgradeHold?.waiting ?? listFeaturesBetween(featureLevel, level), advice };
-}
-
-/** Under a leader of 0.4.0, only its version shows that a member is upgraded: see `buildFeatureLevelsStatus`. */
-function inferLevels(members: readonly Member[]): readonly Member[] {
-  const runs = ({ status }: Member, minor: string): boolean =>
-    status?.version?.startsWith(`${minor}.`) === true;
-  if (!members.some((member) => runs(member, '0.4'))) return members;
-  const featureLevels = { newest: baseLevel + 1 };
-  return members.map((member) =>
-    runs(member, '0.5') ? { ...member, status: { ...member.status, featureLevels } } : member,
-  );
 }
 
 /** Returns what a member reports in `status.featureLevels`. Every release replaces that field, so a downgrade resets `since`. */
