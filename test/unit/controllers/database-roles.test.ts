@@ -69,6 +69,7 @@ function start({ roles, silence = {}, fails = () => false, witness }: Given) {
   const informers = {
     clusters: none,
     clusterGroups: none,
+    acls: none,
     placementGroups: none,
     instances: none,
     images: none,
