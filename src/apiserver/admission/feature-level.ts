@@ -46,15 +46,15 @@ export const gatedFields: readonly GatedField[] = [
   [6, instances, 'status', 'swap'],
   [6, storageVolumes, 'status', 'swap'],
   [6, storageVolumes, 'status', 'setBackEpoch'],
-  [6, snapshots, 'spec', 'withVolumes'],
+  [6, snapshots, 'spec', 'withVolumes', /^true$/],
   [6, snapshots, 'spec', 'partOf'],
   [6, snapshots, 'spec', 'capture', 'volumes'],
-  [6, operations, 'spec', 'withVolumes'],
+  [6, operations, 'spec', 'withVolumes', /^true$/],
   [6, backupRestores, 'spec', 'snapshot'],
-  [6, instanceSets, 'spec', 'updateStrategy', 'withVolumes'],
-  [6, instances, 'spec', 'snapshots', 'withVolumes'],
-  [6, profiles, 'spec', 'snapshots', 'withVolumes'],
-  [6, instanceSets, 'spec', 'template', 'spec', 'snapshots', 'withVolumes'],
+  [6, instanceSets, 'spec', 'updateStrategy', 'withVolumes', /^true$/],
+  [6, instances, 'spec', 'snapshots', 'withVolumes', /^true$/],
+  [6, profiles, 'spec', 'snapshots', 'withVolumes', /^true$/],
+  [6, instanceSets, 'spec', 'template', 'spec', 'snapshots', 'withVolumes', /^true$/],
   [7, instances, 'status', 'standby', 'check'],
   [7, instances, 'status', 'byteProgress'],
   [7, instances, 'status', 'move', 'byteProgress'],
@@ -115,7 +115,9 @@ function listValues(value: unknown, [step, ...rest]: readonly PathStep[]): reado
   if (step === undefined) return [value];
   if (step instanceof RegExp)
     return (
-      typeof value === 'string' || typeof value === 'number' ? [`${value}`] : Object.keys(value)
+      typeof value === 'object'
+        ? Object.keys(value)
+        : [typeof value === 'string' ? value : JSON.stringify(value)]
     ).filter((text) => step.test(text));
   const children: readonly unknown[] = step === '*' ? Object.values(value) : [valueAt(value, [step])];
   return children.flatMap((child) => listValues(child, rest));
