@@ -1,4 +1,4 @@
-/* Part of muster-plug and of muster-vm. */
+/* Part of muster-hold, of muster-plug and of muster-vm. */
 #include "hold-rules.h"
 
 #include <dlfcn.h>
@@ -14,7 +14,7 @@ void hold_rules(const char *rules)
 {
 	void *library = dlopen("libnftables.so.1", RTLD_NOW);
 	if (library == NULL) {
-		fprintf(stderr, "translating addresses: %s\n", dlerror());
+		fprintf(stderr, "loading nftables rules: %s\n", dlerror());
 		exit(EXIT_FAILURE);
 	}
 	void *(*open_context)(uint32_t) = dlsym(library, "nft_ctx_new");

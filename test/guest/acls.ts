@@ -49,6 +49,13 @@ it('applies ACLs to traffic within the bridge, allows replies, and logs', () => 
   assert.match(stage.run('n1', 'dmesg'), /muster stage Allow shop\/db ingress 1: .*SRC=10.77.0.11 /);
 });
 
+it('passes nothing between a flush of the ruleset and the return of the rules', async () => {
+  stage.run('n1', 'nft flush ruleset');
+  assert.deepEqual([ping('rival', cast.db.ipv4), ping('rival', cast.db.ipv6)], ['dropped', 'dropped']);
+  await stage.apply(allowing('web'));
+  assert.deepEqual([ping('web', cast.db.ipv4), ping('rival', cast.db.ipv4)], ['passes', 'rejected']);
+});
+
 it('updates ACL rules in place, and applies network forwards', async () => {
   await stage.apply(allowing('cache'), [served(listen4, ['cache']), served(listen6, [])]);
   assert.deepEqual([ping('web', cast.db.ipv4), ping('cache', cast.db.ipv4)], ['rejected', 'passes']);

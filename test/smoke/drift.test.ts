@@ -58,6 +58,35 @@ describe('smoke: configuration drift on a host', function () {
     await muster('restart --force db');
   });
 
+  it('lets no packet of a forbidden stream pass during flushes, repairs and a kill of musterd', async () => {
+    const member = cluster().lab.member(1);
+    const countPings = async () => (await muster('exec db -- cat /proc/net/snmp')).match(/^Icmp: \d+/m)?.[0];
+    const address = await eventually('its address', 60_000, async () => {
+      const { status } = await cluster().get(instances, 'db');
+      return status?.addresses?.find((one) => one.address.includes('.'))?.address ?? assert.fail('none');
+    });
+    const received = await countPings();
+    const pid = await onHost(`ping -q -i 0.002 -w 200 ${address} >/dev/null 2>&1 & echo $!`);
+    const untilRestored = () =>
+      eventually('its rules', 90_000, async () =>
+        assert.match(await onHost('nft list tables'), /wide_permit/),
+      );
+    try {
+      for (let round = 0; round < 3; round += 1) {
+        await onHost('nft flush ruleset');
+        await untilRestored();
+      }
+      await cluster().kill(member);
+      await onHost('nft flush ruleset; sleep 1');
+      await cluster().lab.start(member);
+      await untilRestored();
+    } finally {
+      await onHost(`kill ${pid.trim()}`);
+    }
+    await eventually('the count', 60_000, async () => assert.equal(await countPings(), received));
+    assert(received !== undefined);
+  });
+
   it('restores the rules and the ports while another step of the network fails', async () => {
     await patchNetwork({ members: [{ name: 'n1', externalInterfaces: ['missing0'] }] });
     await untilNetworkSays(/missing0/);

@@ -22,6 +22,7 @@ const features = {
   severalRepositories: { level: 7, summary: "spreading a schedule's disks over several restic repositories" },
   standbyChecks: { level: 7, summary: 'checking that a standby copy exists before a healing' },
   streamedRestores: { level: 7, summary: 'restores that need no staged copy of a disk' },
+  aclGates: { level: 8, summary: "ACLs that stay closed when a host's firewall is reloaded" },
   privateSite: { level: 8, summary: 'removing the entry that "muster init" added to gitServers' },
   privateTombstones: { level: 8, summary: 'hiding the digests of revoked Secrets from viewers' },
 } as const;

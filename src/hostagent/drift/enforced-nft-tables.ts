@@ -5,9 +5,11 @@ import { listLinks } from '../system/list-links.ts';
 import {
   type WantedTable,
   digestListing,
+  findPermitName,
   findVersionChainName,
   withLoopbackInterfaces,
   parseTableScript,
+  permitSuffix,
   splitListing,
 } from './table-listing.ts';
 
@@ -111,15 +113,39 @@ export class EnforcedNftTables {
       signal,
     );
     const drifted = await this.#findDrifted(tables, signal);
+    const rules = drifted.filter(({ name }) => !name.endsWith(permitSuffix));
+    const permits = [...new Set(drifted.map(({ name }) => findPermitName(name)))]
+      .filter((name) => name.endsWith(permitSuffix))
+      .flatMap((name) => this.#tables.get(name) ?? []);
+    // A gate stays closed while the sets of its ACLs are filled, and until no NIC can forge an address.
+    await this.#withdraw(
+      permits.filter((one) => !drifted.includes(one)),
+      signal,
+    );
     // The ACLs are back before the many tables of the NICs.
     const { true: ofLinks = [], false: others = [] } = Object.groupBy(
-      drifted,
+      rules,
       ({ links }) => `${links.length > 0}`,
     );
     const repaired = [...(await this.#reload(others, signal)), ...(await this.#reload(ofLinks, signal))];
+    const closed = rules
+      .filter((one) => !repaired.includes(one) && this.#isCurrent(one))
+      .map(({ name }) => findPermitName(name));
+    repaired.push(
+      ...(await this.#reload(
+        permits.filter(({ name }) => !closed.includes(name)),
+        signal,
+      )),
+    );
     const left = drifted.filter((table) => this.#isCurrent(table) && !repaired.includes(table));
     // An interface may have disappeared with its instance.
     return { repaired, failed: await this.#selectInUse(left, signal) };
+  }
+
+  async #withdraw(permits: readonly Kept[], signal: AbortSignal): Promise<void> {
+    const script = permits.map(({ name }) => `table ${name}\ndelete table ${name}\n`).join('');
+    if (script !== '')
+      await this.#turns.take('', signal, () => this.#run('nft', ['-f', '-'], script, signal));
   }
 
   #loadInOrder(scripts: readonly string[], signal: AbortSignal, wanted: string): Promise<void> {

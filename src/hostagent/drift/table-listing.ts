@@ -10,6 +10,14 @@ export interface WantedTable {
   readonly links: readonly string[];
 }
 
+/** Ends the name of the table without which no traffic passes a bridge's gate. */
+export const permitSuffix = '_permit';
+
+/** Returns the permit that vouches for a table of ACLs, or else the name itself. */
+export function findPermitName(name: string): string {
+  return name.replace(/^\w+ (.*)_policy$/, `inet $1${permitSuffix}`);
+}
+
 const linkPattern = /(device|devices = \{|fwd to) "?([^\s";]+)"?( \})?/g;
 
 /** Splits a script of `dropTable` and `replaceTable` texts. A table that is only dropped has no entry in `tables`. */

@@ -63,12 +63,12 @@ export async function runDriftLoop(
     if (tables.length === 0) return;
     const say = (owner: DriftOwner, what: string): void =>
       outcome === 'repaired'
-        ? record(
+        ? record(owner, 'Repaired', `has restored ${what}, which another program had changed`)
+        : record(
             owner,
-            'Repaired',
-            `has restored ${what}, which another program had changed; traffic was not filtered until then`,
-          )
-        : record(owner, 'RepairFailed', `cannot restore ${what}; traffic is not filtered`);
+            'RepairFailed',
+            `cannot restore ${what}; until it can, traffic is dropped or unfiltered`,
+          );
     say(member, `the nftables rules in ${formatTruncatedList(tables.map(({ name }) => name))}`);
     for (const owner of listTableOwners(deps, informers, tables)) {
       say(owner, 'its nftables rules');

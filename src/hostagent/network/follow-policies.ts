@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Cluster } from '../../api/generated/cluster.ts';
 import type { NetworkACL } from '../../api/generated/network-acl.ts';
 import type { NetworkPort } from '../../api/generated/network-port.ts';
 import type { Network } from '../../api/generated/network.ts';
@@ -43,6 +44,11 @@ export function networkKeysForPolicyChanges(
     });
   const areUsed = (): boolean => acls.list().length + forwards.list().length > 0;
   return mergeKeys(
+    on(
+      informers.clusters,
+      createChangePredicate(({ status }: Cluster) => status?.featureLevel),
+      () => bridges.enforcing(acls.list()),
+    ),
     on(acls, hasSpecChanged, (acl) => bridges.enforcing([acl])),
     on(addressSets, hasSpecChanged, (set) =>
       bridges.enforcing(acls.list().filter((acl) => referencesAddressSet(acl, set))),

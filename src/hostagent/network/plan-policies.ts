@@ -16,6 +16,8 @@ import type { NetworkPolicies } from './policies.ts';
 
 export interface PolicyPlanInputs extends Omit<PolicySources, 'gateways' | 'nics' | 'networkAcls'> {
   readonly memberName: string;
+  /** The previous release could not open a gate again, so it waits for its feature level. */
+  readonly hasGates: boolean;
   /** The forwards of all networks. `ports` also covers all networks. */
   readonly forwards: readonly NetworkForward[];
   readonly ports: readonly NetworkPort[];
@@ -53,5 +55,5 @@ export function planPolicies(
   const farNics = new Set(
     ports.flatMap(({ metadata, spec }) => (spec.member === world.memberName ? [] : metadata.name)),
   );
-  return { acls, forwards, farNics, memberAddresses };
+  return { acls, forwards, farNics, memberAddresses, isGated: world.hasGates && acls.groups.length > 0 };
 }

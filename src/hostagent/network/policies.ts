@@ -18,6 +18,8 @@ export interface NetworkPolicies {
   readonly farNics: ReadonlySet<string>;
   /** The members' own addresses in a network that spans them. */
   readonly memberAddresses: readonly string[];
+  /** Whether the bridge's traffic is dropped while its ACLs are missing from the kernel. */
+  readonly isGated?: boolean;
 }
 
 /** Receives the NICs that have addresses on this member. Returns undefined if there is nothing to enforce. */

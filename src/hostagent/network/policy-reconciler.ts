@@ -1,6 +1,8 @@
 import { isApiError } from '../../api/api-error.ts';
+import { hasFeature } from '../../api/cluster/features.ts';
 import type { Network } from '../../api/generated/network.ts';
 import { networkForwards } from '../../api/generated/resources.ts';
+import { clusterName } from '../../api/names.ts';
 import { mayNicHaveAclRules } from '../../api/policy/compile-policy.ts';
 import { formatKey } from '../../api/resource.ts';
 import { describeError } from '../../base/describe-error.ts';
@@ -23,7 +25,9 @@ export function createPolicyReconciler(
 ): ReconcilePolicies {
   const { acls, addressSets, forwards, instances, namespaces, networks, ports } = informers;
   const caches = { areFilled: false };
-  const filled = Promise.all([acls, addressSets, forwards, namespaces, ports].map(({ synced }) => synced));
+  const filled = Promise.all(
+    [acls, addressSets, informers.clusters, forwards, namespaces, ports].map(({ synced }) => synced),
+  );
   void filled.then(() => (caches.areFilled = true));
 
   /**
@@ -53,6 +57,7 @@ export function createPolicyReconciler(
         }),
         {
           memberName,
+          hasGates: hasFeature(informers.clusters.get(clusterName)?.status, 'aclGates'),
           acls: acls.list(),
           forwards: forwards.list(),
           ports: ports.list(),

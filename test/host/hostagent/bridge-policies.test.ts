@@ -103,6 +103,23 @@ while time.time() < end: s.sendto(b"", ("${address}", 7999)); time.sleep(0.0002)
       const arrives = async (place: Party, address: string) =>
         (await countLeaks(place, address, () => undefined)) > 0;
 
+      it('lets nothing through a flush of the ruleset, nor through its repair by a new process', async () => {
+        await stage.apply(onlyWeb);
+        const member = `n${Math.min(cast.db.member, memberCount)}`;
+        for (const place of ['rival', 'n1'] as const) {
+          const leaks = await countLeaks(place, cast.db.ipv4, async () => {
+            for (let round = 0; round < 3; round += 1) {
+              stage.run(member, 'nft flush ruleset; sleep 0.2');
+              stage.restartDrivers();
+              await stage.putPolicies(onlyWeb);
+            }
+          });
+          assert.equal(leaks, 0, place);
+        }
+        await stage.apply(onlyWeb);
+        await expectAll([['web', cast.db.ipv4, /^db/]]);
+      });
+
       it('filters broadcasts, multicasts and link-local addresses', async () => {
         await stage.apply(onlyWeb);
         for (const address of ['10.77.0.255', '255.255.255.255', 'ff02::1', cast.db.linkLocal])

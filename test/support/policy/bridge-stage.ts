@@ -134,7 +134,7 @@ export class BridgeStage {
     };
     const ports =
       this.#members.length === 1 ? [] : players.map((one) => buildPort(one, objects.nicAcls?.[one]));
-    const world = { ...castSources(objects), forwards, ports };
+    const world = { ...castSources(objects), forwards, ports, hasGates: true };
     for (const [member, driver] of this.#drivers)
       await driver.putPolicies?.(
         this.#spec(member),

@@ -69,7 +69,7 @@ export function createBridgeDriver(deps: BridgeDriverDeps): NetworkDriver {
     const directory = join(deps.directory, name);
     const dnsmasq = services.get(name) ?? createDnsmasqProcess(commands, clock, directory);
     services.set(name, dnsmasq);
-    const policies = keptPolicies.get(name) ?? new BridgePolicies(commands, directory);
+    const policies = keptPolicies.get(name) ?? new BridgePolicies({ clock, commands, directory });
     keptPolicies.set(name, policies);
     const openBook = (): Promise<AddressAllocator> => {
       const open = books.get(name) ?? readOnce(async () => new AddressAllocator(await dnsmasq.readSeats()));

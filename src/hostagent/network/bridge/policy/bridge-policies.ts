@@ -13,6 +13,7 @@ import type { NetworkRef, NetworkSpec } from '../../driver.ts';
 import { enforceNetworkExpectations } from '../../enforce-network-expectations.ts';
 import type { NicOwner, LocalNic, NetworkPolicies, PlanPolicies } from '../../policies.ts';
 import type { AddressAllocator } from '../address-allocator.ts';
+import { ensureGate, removeGate, type AclGateDeps } from './acl-gate.ts';
 import {
   allowHairpins,
   deleteConntrackEntries,
@@ -46,6 +47,7 @@ interface Memory {
  */
 export class BridgePolicies {
   readonly #commands: CommandRunner;
+  readonly #deps: AclGateDeps;
   readonly #path: string;
   readonly #nics = new Map<string, NotedNic>();
   readonly #turns = new KeyedMutex();
@@ -58,9 +60,10 @@ export class BridgePolicies {
   /** The IDs of the NICs that have loaded ingress rules. */
   #receivers: ReadonlySet<string> = new Set();
 
-  constructor(commands: CommandRunner, directory: string) {
-    this.#commands = commands;
-    this.#path = join(directory, 'policies.json');
+  constructor(deps: AclGateDeps) {
+    this.#commands = deps.commands;
+    this.#deps = deps;
+    this.#path = join(deps.directory, 'policies.json');
   }
 
   note(id: string, owner: NicOwner | undefined, routes = this.#nics.get(id)?.routes ?? []): void {
@@ -154,7 +157,7 @@ export class BridgePolicies {
     const all = forwards.flatMap((forward) => forward.targets);
     const added = all.filter(({ nic }) => !this.#targets.has(nic)).map(({ address }) => address);
     await flushNeighborEntries(this.#commands, network.interface, added, signal);
-    await this.#load(network, renderPolicyTables(network, nics, policies), signal);
+    await this.#load(network, renderPolicyTables(network, nics, policies), policies.isGated === true, signal);
     await this.#dropQueued(network, nics, policies, signal);
     const targets = (this.#targets = new Set(all.map(({ nic }) => nic)));
     const hairpins = [...seated].filter((id) => targets.has(id));
@@ -192,21 +195,26 @@ export class BridgePolicies {
   async #clear(network: NetworkRef, signal: AbortSignal): Promise<void> {
     if (this.#written === '') return;
     await enforcedHostStateOf(this.#commands).release(this.#path);
-    await this.#load(network, emptyPolicyTables, signal);
+    await this.#load(network, emptyPolicyTables, false, signal);
     await deleteConntrackEntries(this.#commands, this.#flows, { flows: [], listens: new Set() }, signal);
     await rm(this.#path, { force: true });
     [this.#written, this.#flows, this.#targets, this.#receivers] = ['', [], new Set(), new Set()];
   }
 
-  async #load({ interface: bridge }: NetworkRef, tables: PolicyTables, signal: AbortSignal): Promise<void> {
+  async #load(
+    { interface: bridge }: NetworkRef,
+    tables: PolicyTables,
+    isGated: boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
     const commands = this.#commands;
-    const present = parseContents(
-      await commands.run({ program: 'nft', args: nftListContentsArgs }, signal),
-      bridge,
-    );
+    const ruleset = await commands.run({ program: 'nft', args: nftListContentsArgs }, signal);
+    if (!isGated) await removeGate(this.#deps, bridge, ruleset, signal);
+    const present = parseContents(ruleset, bridge);
     const text = buildNftUpdateScript(bridge, tables, present);
     const scripts = [buildNewSetsScript(bridge, tables, present), text];
     await enforcedNftTablesOf(commands).replace(scripts, signal, buildReplaceTablesScript(bridge, tables));
+    if (isGated) await ensureGate(this.#deps, bridge, ruleset, signal);
     if (!text.includes('delete table bridge ')) return;
     await enforcedHostStateOf(commands).release(this.#path);
     await disableBridgeNetfilter(commands, bridge, signal);
