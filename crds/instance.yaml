@@ -2698,7 +2698,7 @@ spec:
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
-                    description: NAMESPACE/NAME.
+                    description: The namespace and the name of one, as NAMESPACE/NAME.
                     type: string
                     x-muster-ref: none
                 assignedAddresses:

@@ -179,6 +179,9 @@ describe('cluster: membership', function () {
     const kept = await runMuster(leader, ['cluster', 'remove', leaving.name]);
     assert.match(kept.stderr, /still has the volumes default\/unused/);
     await cluster.kubectl(['delete', 'storagevolume', 'unused', '--timeout=30s'], { member: asked });
+    const inTrash = await runMuster(leader, ['cluster', 'remove', leaving.name]);
+    assert.match(inTrash.stderr, /still has the trash items default\/stays-/);
+    await runMuster(leader, ['trash', 'purge', '--all', '--yes']);
     const removed = await runMuster(leader, ['cluster', 'remove', leaving.name]);
     assert.equal(removed.code, 0, removed.stderr);
     assert.equal((await listMembers(cluster, asked)).length, 5);

@@ -109,7 +109,7 @@ describe('smoke: a drill of an instance with a dependency', function () {
   const { muster, inside } = usePrompt(cluster);
 
   it('starts the dependency first, with their shared volume', async () => {
-    await muster('volume create local run');
+    await muster('volume create local run security.shared=true');
     const devices = { run: { type: 'disk', disk: { path: '/srv', volume: 'run' } } } as const;
     await cluster().apply(
       buildList([

@@ -32,7 +32,11 @@ describe('smoke: transferring an instance to a linked cluster', function () {
     await runMuster(a, ['snapshot', 'web', 'before']);
     await runMuster(a, ['move', 'web', 'b:']);
     assert.equal(await runInside(b, 'web', 'cat /diary /srv/note'), 'start\nstop\nstart\nkept\n');
-    await Promise.all([untilStates(a, {}), untilSnapshots(a, []), untilSnapshots(b, [/^web\.before$/])]);
+    await Promise.all([
+      untilStates(a, {}),
+      untilSnapshots(a, []),
+      untilSnapshots(b, [/^volume-data\.before-/, /^web\.before$/]),
+    ]);
     await a.kubectl(['wait', '--for=delete', 'storagevolume/data', '--timeout=30s']);
     assert.equal((await b.list(storageVolumes)).length, 1);
     assertNeverTwice(open(), 'web');

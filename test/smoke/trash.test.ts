@@ -34,7 +34,7 @@ describe('smoke: the trash of a new cluster', function () {
   it('brings back a deleted instance with its snapshot, and a deleted volume', async () => {
     await muster('launch busybox web -v data:/data');
     await shell('web', 'echo early >/mark; echo files >/data/mark');
-    await muster('snapshot web early');
+    await muster('snapshot web early --without-volumes');
     await shell('web', 'echo late >/mark');
     const { stderr } = await tryMuster(cluster(), ['delete', '--force', 'web']);
     assert.match(
@@ -61,7 +61,7 @@ describe('smoke: the trash of a new cluster', function () {
   });
 
   it('undoes the restore of a snapshot, and a rebuild', async () => {
-    await muster('restore web early');
+    await muster('restore web early --without-volumes');
     await untilReads('web', '/mark', 'early\n');
     await muster('trash restore --instance web --overwrite');
     await untilReads('web', '/mark', 'late\n');

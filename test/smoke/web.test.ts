@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { mkdtemp } from 'node:fs/promises';
 
 import { describeNetwork } from '../../scripts/lab/spec.ts';
 import { configMaps, secrets } from '../../src/api/builtin.ts';
@@ -99,7 +100,7 @@ describe('smoke: a rollout on the web page', function () {
       const { data } = await cluster().get(secrets, 'offsite-key', { namespace: 'muster-system' });
       assert.equal((await parseKey(atob(data?.['key'] ?? ''), 'the Secret')).identity, key);
       await visit.fill('Lock for (days)', '');
-      await visit.fill('Directory or bucket', '/mnt/backups');
+      await visit.fill('Directory or bucket', await mkdtemp(`${cluster().directory}/backups-`));
       await visit.fill('Member', 'n1');
       assert.equal(await visit.page.getByLabel('Lock for (days)').count(), 0);
       await visit.press(/^Create/);

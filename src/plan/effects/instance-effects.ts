@@ -46,7 +46,11 @@ export function forecastInstanceChange(before: HostInstanceView, after: HostInst
 }
 
 /** Its next stop may be a crash, and skips the trash. */
-function findNewEphemeral(before: HostInstanceView, { instance }: HostInstanceView): Effect | undefined {
+function findNewEphemeral(
+  before: HostInstanceView,
+  { instance, isWantedUp }: HostInstanceView,
+): Effect | undefined {
+  if (before.isWantedUp && !isWantedUp) return undefined; // the stop says so
   const isNew = instance.spec.ephemeral === true && before.instance.spec.ephemeral !== true;
   return isNew && instance.status?.imageDigest !== undefined
     ? { type: 'Erase', message: 'it becomes ephemeral, so its next stop deletes it with its root disk' }

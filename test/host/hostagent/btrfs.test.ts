@@ -139,7 +139,10 @@ describe('host: hostagent: a btrfs pool and its backing storage', function () {
       const below = join(test.dataDir, `below-${occasion}`);
       mkdirSync(below);
       run('mount', '-t', 'tmpfs', '-o', 'size=320m', 'tmpfs', below);
-      const pool = build('starved', join(below, 'starved.img'));
+      const pool = {
+        ...build('starved', join(below, 'starved.img')),
+        settings: { btrfs: { preallocate: false } },
+      };
       await apply(pool, create, createVolume('default_web_1'));
       run('sync', '-f', join(pools, 'starved'));
       // As any service that has begun meanwhile with mounts of its own.

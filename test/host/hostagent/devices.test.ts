@@ -250,6 +250,7 @@ describe('host: devices', function () {
     };
     assert.match(await createPool('linked', at('of-red/sub/pool')), /it leads through a link/);
     assert.match(await createPool('exposed', join(share, 'pool')), /could replace the pool/);
+    mkdirSync(at('with-pool/pool'));
     assert.equal(await createPool('inside', at('with-pool/pool')), 'created');
     await refuses(disk('/srv/out', at('with-pool'), { shifted: true }), /could replace a storage pool/);
     await plug('out', disk('/srv/out', at('with-pool')));

@@ -10,6 +10,7 @@ import { musterApiVersion } from '../../../src/api/meta.ts';
 import { mountHangingDisk, type HangingDisk } from '../../support/disks/hanging-disk.ts';
 import { fillDisk, mountSmallDisk } from '../../support/disks/small-disk.ts';
 import { createTestHost, eventually, type TestAgent, type TestHost } from '../../support/host/test-host.ts';
+import { turnTrashOff } from '../../support/host/host-objects.ts';
 
 const apiVersion = musterApiVersion;
 
@@ -91,6 +92,7 @@ describe('host: hostagent: pools with failing disks', function () {
   before(async () => {
     host = await createTestHost('pools');
     agent = await host.startAgent();
+    await turnTrashOff(agent);
     await createPool('good');
     const object = {
       apiVersion,

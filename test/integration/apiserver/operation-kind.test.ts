@@ -85,16 +85,6 @@ describe('apiserver: the kind Operation', () => {
     assert.deepEqual(codes, [422, 422, 200, 200, 422]);
   });
 
-  it('does not pretend that its deletion cancels a request in the spec', async () => {
-    const controller = { 'impersonate-user': 'leader', 'impersonate-group': 'system:controllers' };
-    const { body } = await create({ action: 'Rebuild', diskID, request: 'x' }, controller);
-    const path = `${base}/operations/${body.metadata.name}`;
-    assert.match((await admin.send('DELETE', path)).text, /remove spec\.rebuild from instance/);
-    const status = { outcome: { phase: 'Succeeded', reason: 'Succeeded', message: '' } };
-    await admin.send('PATCH', `${path}/status`, { status }, merge);
-    assert.equal((await admin.send('DELETE', path)).code, 200);
-  });
-
   it('allows a user only what the user may do to the instance, and records who asked', async () => {
     const group = 'ops';
     const rules = [

@@ -136,14 +136,14 @@ describe('cli: safeguards for commands with unexpected effects', function () {
   });
 
   /** No controller runs here. Waits for the command's Operation, and ends it. */
-  async function failOperation(want: Partial<Operation['spec']>): Promise<void> {
+  async function endOperation(want: Partial<Operation['spec']>, phase = 'Failed'): Promise<void> {
     const all = instances.replace(/instances$/, 'operations');
     const { metadata, spec } = await eventually('the Operation', 20_000, async () => {
       const { items } = JSON.parse((await api.send('GET', all)).text) as { items: Operation[] };
       return items.find((one) => one.spec.action === want.action) ?? assert.fail();
     });
     assert.partialDeepStrictEqual(spec, want);
-    const status = { phase: 'Failed', outcome: { phase: 'Failed', reason: 'Ended', message: '' } };
+    const status = { phase, outcome: { phase, reason: 'Ended', message: '' } };
     await api.send('PATCH', `${all}/${metadata.name}/status`, { status }, merge);
   }
 
@@ -162,7 +162,7 @@ describe('cli: safeguards for commands with unexpected effects', function () {
     assert.match((await muster('restart denied -n blue')).stderr, /might not start again: no port 80/);
     assert.equal((await api.send('GET', path)).body.metadata.generation, 1);
     const forced = muster('restart denied --force -n blue');
-    await failOperation({ action: 'Restart', force: true });
+    await endOperation({ action: 'Restart', force: true });
     await forced;
   });
 
@@ -176,7 +176,7 @@ describe('cli: safeguards for commands with unexpected effects', function () {
     const taken = { conditions: [buildCondition('Ready', { status: 'True' })] };
     await make('Snapshot', 'mail.good', { of: { kind: 'Instance', name: 'mail' } }, taken);
     const restoring = muster('restore mail good -n blue');
-    await failOperation({ action: 'Restore', snapshot: 'mail.good' });
+    await endOperation({ action: 'Restore', snapshot: 'mail.good' }, 'Succeeded');
     assert.match(
       (await restoring).stderr,
       /spool at \/srv is not restored; use "muster volume restore" for it/,

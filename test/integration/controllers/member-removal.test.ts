@@ -79,8 +79,13 @@ describe('controllers: the removal of a member with Ceph disks', function () {
     await untilOutOfDatabase('c');
   });
 
-  it('keeps its trash while the removal is blocked, and has it erased before the member leaves', async () => {
-    const item = buildTrashItem('web', { member: 'c' });
+  it('waits for its trash, and has the disposable disks in it erased before it leaves', async () => {
+    await cluster.createAsController(trashItems, buildTrashItem('kept', { member: 'c' }));
+    const item = buildTrashItem('web', {
+      member: 'c',
+      reason: 'ReplicaDeleted',
+      erasedBy: 'system:controller:a',
+    });
     await cluster.createAsController(trashItems, {
       ...item,
       metadata: { ...item.metadata, finalizers: ['muster.dev/trash'] },
@@ -88,6 +93,8 @@ describe('controllers: the removal of a member with Ceph disks', function () {
     const isErased = async () =>
       (await cluster.get(trashItems, 'web'))?.metadata.deletionTimestamp !== undefined;
     await cluster.delete(members, 'c');
+    await untilReported('c', /expired or are purged: default\/kept$/);
+    await cluster.delete(trashItems, 'kept');
     await untilReported('c', /Ceph keeps 3 copies/);
     assert(!(await isErased()));
     await reportOsds(2, 'a1', 'b1', 'c1');

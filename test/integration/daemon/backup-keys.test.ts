@@ -87,7 +87,7 @@ describe('daemon: the keys of backups', function () {
     const refusal = await muster('backup create inside ~/inside --key-file ~/inside/key', { code: 2 });
     assert.match(refusal, /would be in the destination/);
     await muster('backup create inside ~/inside', { cwd: 'inside' });
-    assert.deepEqual(readdirSync(at('inside')), []);
+    assert.deepEqual(readdirSync(at('inside')), ['.muster-backups']);
     assert.equal(modeOf('home/.config/muster/backup-inside.key'), 0o600);
   });
 

@@ -24,7 +24,12 @@ const kinds = listKinds([]);
 function listNamed({ objects }: Plan): readonly string[] {
   return objects
     .filter(({ kind }) => kind === 'Instance')
-    .flatMap(({ name, effects }) => effects.map(({ type }) => `${name} ${type}`))
+    .flatMap(({ name, effects }) =>
+      // That erasure comes only with a later stop.
+      effects
+        .filter(({ message }) => !message.includes('becomes ephemeral'))
+        .map(({ type }) => `${name} ${type}`),
+    )
     .filter((line) => / (Blocked|Erase|Move|Restart)$/.test(line));
 }
 

@@ -105,6 +105,7 @@ export const disruptions = {
       operate(subject, (seen) => ({
         action: 'Restore',
         snapshot: `${subject.name}.before`,
+        withVolumes: false,
         diskID: readDiskID(seen),
       })),
   },

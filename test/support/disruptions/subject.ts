@@ -58,7 +58,10 @@ export class Subject {
     const ready = await this.untilRunning();
     await runIn(ready, `echo start >/data/diary; sed -i ${diaryLines} /etc/inittab; kill -HUP 1`);
     await this.mark('before');
-    const snapshot = await this.create(kinds.snapshots, `${name}.before`, { of: { kind: 'Instance', name } });
+    const snapshot = await this.create(kinds.snapshots, `${name}.before`, {
+      of: { kind: 'Instance', name },
+      withVolumes: false,
+    });
     await this.until(kinds.snapshots, snapshot, (seen) => isTrue(seen?.status, 'Ready'));
   }
 

@@ -1,5 +1,6 @@
 import type { Instance } from '../../../src/api/generated/instance.ts';
 import {
+  clusters,
   images,
   instances,
   members,
@@ -45,6 +46,13 @@ export async function createSurroundings(
   ] as const) {
     await agent.ask({ verb: 'create', resource, object });
   }
+  await turnTrashOff(agent);
+}
+
+/** So that a test can check that nothing is left. */
+export async function turnTrashOff(agent: TestAgent): Promise<void> {
+  const object = buildObject('Cluster', 'cluster', { spec: { trash: { retentionHours: 0 } } });
+  await agent.ask({ verb: 'create', resource: clusters, object });
 }
 
 export async function getInstance(agent: TestAgent, name: string): Promise<Instance | undefined> {

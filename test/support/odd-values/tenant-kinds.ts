@@ -53,6 +53,7 @@ export const pinnedFields = /\.url$|^InstanceSet\.(replicas|template\.spec)$/;
 const closedFields = [
   // Only Muster or an administrator may write these.
   /^Instance\.live\./,
+  /^(Instance|StorageVolume)\.(rebuild$|restore\.)/,
   /^Operation\.request$/,
   /^Snapshot\.(from\.namespace$|renamedFrom\.)/,
   // These are accepted only for an existing backup or TrashItem.
@@ -99,7 +100,10 @@ export function findCompanions(name: string, { diskID }: Site): JsonObject {
       },
     ],
     [/^Operation\.(diskID|image)$/, { action: 'Rebuild', diskID }],
-    [/^Operation\.(snapshot|withSettings|withVolumes)$/, { action: 'Restore', snapshot: 'absent', diskID }],
+    [
+      /^Operation\.(purge|snapshot|withSettings|withVolumes)$/,
+      { action: 'Restore', snapshot: 'absent', diskID },
+    ],
     [/^Operation\.pool$/, { action: 'Move' }],
     [/^Operation\.to\.(compression|replace)$/, { action: 'Publish', to: { name: 'published' } }],
     [/^Operation\.to\.keep$/, { action: 'Rename', to: { name: 'renamed' } }],

@@ -72,6 +72,14 @@ export function useUnsafeDefaults(cluster: () => TestCluster, muster: Muster, is
     assert.equal(await inside('mixed', 'cat /note'), 'kept\n');
     await muster('volume delete local doomed');
     await muster('trash restore --volume doomed');
+    // After a downgrade, the previous release has no trash without it.
+    await cluster().kubectl([
+      'patch',
+      'cluster/cluster',
+      '--type=merge',
+      '-p',
+      '{"spec":{"trash":{"retentionHours":24}}}',
+    ]);
   }
 
   return {
