@@ -9,6 +9,7 @@ kind: InstanceSet
 metadata: { name: shop, namespace: default }
 spec:
   replicas: 3
+  updateStrategy: { type: Replace } # their root disks are disposable
   template:
     metadata:
       labels: { app: shop }

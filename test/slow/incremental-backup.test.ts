@@ -106,7 +106,7 @@ describe('cluster: incremental backups', function () {
     await muster('backup', 'set', 'db', '-l', '', '--drill-sample', '');
     await muster('backup', 'run', 'db');
     const [{ id, format } = assert.fail()] = await list(own);
-    assert.deepEqual([format, readdirSync(own)], ['muster-cluster-backup/1', [id]]);
+    assert.deepEqual([format, readdirSync(own)], ['muster-cluster-backup/1', ['.muster-backups', id]]);
   });
 
   it("keeps a deleted schedule's Secret if another schedule uses it", async () => {

@@ -3,6 +3,7 @@ import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 
 import { events } from '../../src/api/builtin.ts';
+import { applyMergePatch } from '../../src/base/merge-patch.ts';
 import { clusterTimeoutMs, useTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import {
@@ -15,6 +16,8 @@ import {
 } from '../support/workloads/instances.ts';
 
 const dir = 'manifests';
+/** An instance's disk is otherwise kept when its manifest is removed. */
+const prunable = { metadata: { annotations: { 'muster.dev/prune': 'always' } } };
 const web = buildInstance('web-1', { running: true });
 
 describe('cluster: a directory of manifests', function () {
@@ -39,7 +42,10 @@ describe('cluster: a directory of manifests', function () {
   }
 
   const write = (file: string, objects: readonly object[]): Promise<void> =>
-    writeText(file, objects.map((object) => JSON.stringify(object)).join('\n---\n'));
+    writeText(
+      file,
+      objects.map((object) => JSON.stringify(applyMergePatch(object, prunable))).join('\n---\n'),
+    );
 
   async function waitForNames(want: readonly string[]): Promise<void> {
     await eventually(`instances ${want.join(', ')}`, 30_000, async () => {

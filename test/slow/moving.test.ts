@@ -236,6 +236,7 @@ describe('cluster: moving, copying, renaming and rebuilding', function () {
   it('keeps an instance where it is while it shares a volume', async () => {
     await muster('volume detach fast data store');
     const devices = { back: { type: 'disk', disk: { path: '/b', pool: 'local', volume: 'back' } } } as const;
+    await muster('volume set local back security.shared=true');
     await cluster().apply(buildInstance('reader', { devices, running: false }));
     await waitUntilReady(cluster(), ['reader', 'store']);
     await assert.rejects(

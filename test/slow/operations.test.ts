@@ -178,11 +178,11 @@ describe('cluster: Operations', function () {
     };
     await grant('create,delete,patch', 'instances,snapshots');
     await grant('get', 'images/content,snapshots/content');
-    for (const line of ['restore web good', 'restart web -f', 'copy web local']) {
+    assert.match((await as('restore web good')).stderr, /cannot create resource "operations"/);
+    for (const line of ['restart web -f', 'copy web local']) {
       const { code, stderr } = await as(line);
       assert.equal(code, 0, stderr);
     }
-    assert.equal(await hasMark('web'), false);
     assert.equal((await get('local')).status?.state, 'Stopped');
     assert(!(await cluster().list(operations)).some(({ status }) => status?.requester?.name === user.user));
     await grant('create', 'operations');

@@ -64,6 +64,7 @@ describe('cluster: an object that is deleted while an instance uses it', functio
 
   it('is deleted with the last instance, and can be created again', async () => {
     await open().kubectl(['delete', 'instances', '--all', '--timeout=60s'], { timeoutMs: 70_000 });
+    await open().kubectl(['delete', 'trashitems', '--all', '--timeout=60s'], { timeoutMs: 70_000 });
     await open().kubectl(['wait', '--for=delete', ...used, '--timeout=60s'], { timeoutMs: 70_000 });
     await applyDefaults();
     await applyImage(open());

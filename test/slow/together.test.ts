@@ -171,7 +171,7 @@ describe('slow: features together', function () {
       ipv4: { address: '10.73.0.1/24' },
       grants,
     });
-    await muster('volume create local shared --target n1');
+    await muster('volume create local shared security.shared=true --target n1');
     const devices = (ipv4Address: string) =>
       ({
         eth0: { type: 'nic', nic: { network: 'lan', ipv4Address } },

@@ -74,7 +74,7 @@ describe('cli: undoing with the trash, on simulated hosts', function () {
     await sim.create(storageVolumes, 'data', { pool: 'local', member });
     await sim.create(instances, 'db', { image: 'busybox', devices });
     await write('db', text);
-    await muster(`snapshot db ${text}`);
+    await muster(`snapshot db ${text} --without-volumes`);
   }
 
   before(async () => {

@@ -128,9 +128,8 @@ describe('the web page: daily operations', function () {
       await visit.press('Scale');
       await visit.find('textbox', 'Replicas').fill('0');
       await visit.press('Scale');
-      await visit.fill(/^Type/, 'shop');
-      await visit.press('Erase and scale');
-      await visit.see(visit.find('region', 'Replicas'), 'No replicas.');
+      await confirm(visit, 'Scale shop?', 'Scale');
+      await visit.see(visit.find('region', 'Replicas'), /shop-0.*Stopped/);
     });
 
     task('renames and rebuilds an instance, and restores its disk from the trash', async (visit) => {

@@ -151,6 +151,7 @@ describe('cli: an instance with its volumes, on simulated hosts', function () {
     for (const name of ['db', 'cache'])
       await sim.until(instances, name, ({ status }) => isTrue(status, 'Healable'));
     const patch = (what: string, spec: object) => `patch ${what} --type=merge -p ${JSON.stringify({ spec })}`;
+    await muster('volume set local data security.shared=true');
     for (const [line, warning] of [
       [patch('instance/copied', { devices }), /Instance db: it gets no more standby copies/],
       [patch('profile/default', { devices }), /Instance db: it gets no more standby copies/],
@@ -168,7 +169,10 @@ describe('cli: an instance with its volumes, on simulated hosts', function () {
   });
 
   it('reports a standby copy as incomplete once a copy of the instance shares its volume', async () => {
-    assert.match(await muster('copy db twin'), /Warning: Instance db: it gets no more standby copies/);
+    assert.match(
+      await muster('copy db twin --without-volumes'),
+      /Warning: Instance db: it gets no more standby copies/,
+    );
     const { status } = await sim.until(
       instances,
       'db',
