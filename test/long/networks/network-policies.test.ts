@@ -168,7 +168,7 @@ describe('long: ACLs and forwards in a cluster of three', function () {
       await until('outside', cast.db.ipv4, 5432, /^db/);
       await muster('network address-set remove office 198.51.100.0/24 -n shop');
       await until('outside', cast.db.ipv4, 5432, /rejected/);
-      assert.match(await muster('network acl list -n shop'), /db +True +ingress: 1 rule/);
+      assert.match(await muster('network acl list -n shop'), /db +1 +True +ingress: 1 rule/);
       assert.match(
         await muster('network trace cache db 5432 -n shop'),
         /VXLAN tunnel from n2 to n1\n.*allowed: shop\/db ingress 1\n[^]*It arrives/,
