@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
+import { mkdtempDisposable, readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 
@@ -160,16 +161,18 @@ describe("LXD's API: resources", function () {
   it('creates a pool member by member, and deletes it only when it is unused', async () => {
     const pool = { name: 'fast', driver: 'dir' };
     const path = '/1.0/storage-pools/fast';
+    await using directory = await mkdtempDisposable(`${tmpdir()}/muster-pool-`);
+    const source = directory.path;
     await assert.rejects(
       member.call('POST', '/1.0/storage-pools?target=n1', { ...pool, config: { 'user.a': 'b' } }),
       /may not be used as member-specific key/,
     );
-    await member.call('POST', '/1.0/storage-pools?target=n1', { ...pool, config: { source: '/srv/fast' } });
+    await member.call('POST', '/1.0/storage-pools?target=n1', { ...pool, config: { source } });
     assert.equal((await member.call<View>('GET', path)).status, 'Pending');
     assert.equal(await member.api.get(storagePools, pool, signal), undefined);
     await member.call('POST', '/1.0/storage-pools', { ...pool, config: { 'user.a': 'b' } });
     const { status, config } = await member.call<View>('GET', path);
-    assert.deepEqual([status, config], ['Created', { source: '/srv/fast', 'user.a': 'b' }]);
+    assert.deepEqual([status, config], ['Created', { source, 'user.a': 'b' }]);
     await member.call('POST', `${path}/volumes/custom`, { name: 'data', config: { size: '1GiB' } });
     assert.deepEqual((await member.call<View>('GET', `${path}/volumes/custom/data`)).config, {
       size: '1GiB',
