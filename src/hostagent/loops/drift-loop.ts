@@ -63,7 +63,11 @@ export async function runDriftLoop(
     if (tables.length === 0) return;
     const say = (owner: DriftOwner, what: string): void =>
       outcome === 'repaired'
-        ? record(owner, 'Repaired', `has restored ${what}, which another program had changed`)
+        ? record(
+            owner,
+            'Repaired',
+            `has restored ${what}, which another program had changed; traffic was dropped or unfiltered until then`,
+          )
         : record(
             owner,
             'RepairFailed',
