@@ -150,7 +150,8 @@ spec:
                 image:
                   description: >-
                     The name of an Image in the same namespace. It is used when the instance is created, and can be changed later
-                    only with rebuild or rebuildOnImageUpdate. A virtual machine without an image starts with an empty disk.
+                    only by an Operation with the action Rebuild, or with rebuildOnImageUpdate. A virtual machine without an image
+                    starts with an empty disk.
                   type: string
                   x-muster-ref: { kind: Image, right: content, deletion: block }
                   minLength: 1

@@ -22,7 +22,7 @@ export interface InstanceSpec {
    */
   type?: ('container' | 'virtual-machine') | undefined;
   /**
-   * The name of an Image in the same namespace. It is used when the instance is created, and can be changed later only with rebuild or rebuildOnImageUpdate. A virtual machine without an image starts with an empty disk.
+   * The name of an Image in the same namespace. It is used when the instance is created, and can be changed later only by an Operation with the action Rebuild, or with rebuildOnImageUpdate. A virtual machine without an image starts with an empty disk.
    */
   image?: string | undefined;
   /**
