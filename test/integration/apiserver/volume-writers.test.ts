@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { instances, profiles, storageVolumes } from '../../../src/api/generated/resources.ts';
+import { roleBindings, roles } from '../../../src/api/builtin.ts';
+import { adoptionHold } from '../../../src/api/instance/adoption.ts';
 import type { KubernetesObject } from '../../../src/api/meta.ts';
 import { lxdManager } from '../../../src/api/names.ts';
 import type { Resource } from '../../../src/api/resource.ts';
@@ -45,6 +47,38 @@ describe('apiserver: a volume has one writer', () => {
   after(async () => {
     clients.dispose();
     await server.close();
+  });
+
+  it("takes a client for LXD's API or an adoption only if it may share the volume", async () => {
+    const volume = await createVolume();
+    await launch(attach(volume));
+    const metadata = { namespace, name: 'bob' };
+    const apiGroups = ['muster.dev'];
+    const rules = [
+      { apiGroups, resources: ['*'], verbs: ['get', 'list'] },
+      { apiGroups, resources: ['instances'], verbs: ['*'] },
+    ];
+    await api.create(roles, { apiVersion: roles.apiVersion, kind: roles.kind, metadata, rules }, signal);
+    const binding = {
+      apiVersion: roleBindings.apiVersion,
+      kind: roleBindings.kind,
+      metadata,
+      roleRef: { kind: 'Role', name: 'bob' },
+      subjects: [{ kind: 'User', name: 'bob' }],
+    };
+    await api.create(roleBindings, binding, signal);
+    const connectInside = () => server.server.connectInside({ name: 'bob', groups: [] });
+    const bob = clients.use(createClusterApi({ server: server.url, caPem: '', connectInside }));
+    const adopted = { hold: adoptionHold, from: { kind: 'Adoption', name: 'old' } };
+    for (const [spec, options] of [
+      [{}, { fieldManager: lxdManager }],
+      [adopted, {}],
+    ] as const) {
+      const { apiVersion, kind } = instances;
+      const object = { apiVersion, kind, metadata, spec: { image: 'busybox', ...attach(volume), ...spec } };
+      await assert.rejects(bob.create(instances, object, signal, options), /StorageVolume .* may not patch/);
+      await api.create(instances, object, signal, { ...options, isDryRun: true });
+    }
   });
 
   const ways: Readonly<Record<string, (volume: string) => Promise<unknown>>> = {
